@@ -1,6 +1,7 @@
-// Package domicile_test keeps the rules of the tree: which package may import which, where a library may be used, what
-// deterministic code must not do (invariant 2 in ARCHITECTURE.md), how large a file may grow, and that the documentation names
-// what is there. It parses and builds nothing.
+// Package domicile_test enforces the rules of the source tree: which packages may import each other, where each library
+// may be used, what deterministic code must not do (invariant 2 in ARCHITECTURE.md), and how large files and functions
+// may be. It also checks that the documentation refers only to things that exist. The tests parse the source and do not
+// build it.
 package domicile_test
 
 import (
@@ -23,15 +24,16 @@ import (
 
 const module = "domicile"
 
-// everything and the suffix "/..." are patterns of packages, as the go command has them; "scim/..." does not include scim.
+// everything is the pattern that matches all packages. A pattern that ends in "/..." matches only subpackages: unlike
+// in the go command, "scim/..." does not match scim itself.
 const everything = "..."
 
-// serviceImports is what every service may use besides its own sub-packages: the vocabulary, the views and the tools, but no
-// other service, no cluster, and not the root of fsm.
+// serviceImports lists what every service may import besides its own subpackages: domain types, commands, views and
+// shared utilities. Services must not import each other, cluster, or the root package of fsm.
 var serviceImports = []string{"fsm/directory", "fsm/command", "fsm/state", "internal/...", "authserver", "mail", "text"}
 
-// importTable is what the files of a package, tests apart, may import of this module. A package without a row takes the row of
-// the package above it.
+// importTable lists, for each package, the packages of this module that its non-test files may import. A package
+// without a row inherits the row of its parent.
 var importTable = map[string][]string{
 	"internal":         {"internal/..."}, // fsm imports internal, never the reverse
 	"internal/api":     {"internal/message"},
@@ -65,29 +67,31 @@ var importTable = map[string][]string{
 	"scim/patch":    {"scim/schema", "scim/filter"},
 	"scim/simulate": {"internal/pause", "internal/seal"},
 	"oidc":          append([]string{"oidc/..."}, serviceImports...),
-	"admin":         append([]string{"admin/...", "fsm/feed", "scim/schema"}, serviceImports...), // the shape of what it hands over to the IdP
+	"admin":         append([]string{"admin/...", "fsm/feed", "scim/schema"}, serviceImports...), // scim/schema describes the resources that are handed over to the IdP
 
 	"admin/importer/importfile": {"fsm/directory", "internal/...", "text"}, // the command line uses it too
 
 	"httpapi":       {"httpapi/...", "scim/...", "oidc/...", "admin/...", "scim", "oidc", "admin", "fsm/directory", "internal/...", "authserver", "mail", "text"},
 	"httpapi/limit": {},
 
-	"cmd/domicile/mirror": {"internal/api", "internal/pause", "internal/seal"}, // a client: it knows a region by its API only
+	"cmd/domicile/mirror": {"internal/api", "internal/pause", "internal/seal"}, // a client that uses only the region's API
 
 	"cmd":             {everything},
 	"test":            {everything},
-	"deploy/examples": {}, // they know the product by its protocols only
+	"deploy/examples": {}, // examples use only the public protocols
 }
 
-// A test package (scim/scimtest, oidc/oidctest, …) is imported only by tests, by other test packages, and by the development mode.
-// Like the black-box suites under test, it may itself import what it needs, where it has no row above.
+// isTestPackage reports whether pkg is a test helper package, such as scim/scimtest, or a black-box suite under test/.
+// Only tests, other test packages and the development mode may import such a package. It may import anything unless it
+// has its own row in importTable.
 func isTestPackage(pkg string) bool {
 	return strings.HasSuffix(path.Base(pkg), "test") || isWithin(pkg, "test")
 }
 
 const developmentMode = "cmd/domicile/dev"
 
-// libraries says in which packages a library lives, and why it stays there. Tests and test packages may use any.
+// libraries restricts each library to the listed packages and gives the reason. Tests and test packages may use any
+// library.
 var libraries = []struct {
 	name     string
 	packages []string
@@ -116,7 +120,7 @@ var libraries = []struct {
 	{"github.com/chromedp/chromedp", nil, "browsers are for black-box tests"},
 }
 
-// deterministic are the packages of invariant 2, each with the libraries that it may use besides the standard one.
+// deterministic maps each package that invariant 2 covers to the third-party libraries that it may use.
 var deterministic = map[string][]string{
 	"fsm/directory":    {"golang.org/x/text"},
 	"internal/idp":     {},
@@ -131,18 +135,19 @@ var deterministic = map[string][]string{
 	"internal/message": {},
 }
 
-// impure are packages of the standard library that deterministic packages do without, sub-packages included. purePackages are
-// the exceptions: they only parse.
+// impure lists the standard library packages that deterministic packages must not import, including their subpackages.
+// purePackages lists the exceptions, which only parse.
 var (
 	impure       = []string{"os", "net", "syscall", "log", "math/rand", "crypto/rand", "runtime", "plugin", "database"}
 	purePackages = []string{"net/url", "net/netip"}
 	clockCalls   = []string{"Now", "Since", "Until", "After", "AfterFunc", "Tick", "NewTimer", "NewTicker", "Sleep"}
 )
 
-// mapOrder whitelists a range over a map in a deterministic package: the comment says why the order cannot matter.
+// mapOrder matches the comment that allows a deterministic package to range over a map. The comment must explain why
+// the order does not matter.
 var mapOrder = regexp.MustCompile(`//\s*any order: \S+`)
 
-// Sizes that keep a file on a few screens and a function on one or two.
+// These limits keep files and functions short enough to read.
 const (
 	maxFileLines     = 800
 	maxFunctionLines = 100
@@ -150,15 +155,15 @@ const (
 
 // source is one parsed Go file.
 type source struct {
-	path  string // from the root, with slashes
-	pkg   string // its directory
+	path  string // slash-separated, relative to the module root
+	pkg   string // directory of the file
 	test  bool   // a _test.go file
 	lines int
 	text  []byte
 	tree  *ast.File
 }
 
-// codebase is the parsed tree and where its faults are reported.
+// codebase holds the parsed source tree and the test to which violations are reported.
 type codebase struct {
 	*testing.T
 	fset  *token.FileSet
@@ -177,7 +182,7 @@ func TestArchitecture(t *testing.T) {
 	}
 }
 
-// walk visits the regular files of the tree, hidden directories, build results and other modules apart.
+// walk calls visit for each regular file in the tree. It skips hidden directories, build output and nested modules.
 func (h codebase) walk(visit func(name string)) {
 	h.Helper()
 	err := fs.WalkDir(os.DirFS("."), ".", func(name string, entry fs.DirEntry, err error) error {
@@ -188,7 +193,7 @@ func (h codebase) walk(visit func(name string)) {
 		if entry.IsDir() && (hidden || name == "bin" || entry.Name() == "node_modules" || isOtherModule(name)) {
 			return fs.SkipDir
 		}
-		if entry.Type().IsRegular() && name != ".git" { // a file in a linked work tree
+		if entry.Type().IsRegular() && name != ".git" { // .git is a file in a linked worktree
 			visit(name)
 		}
 		return nil
@@ -198,7 +203,7 @@ func (h codebase) walk(visit func(name string)) {
 	}
 }
 
-// isOtherModule reports whether a directory below the root is a module of its own, with rules of its own.
+// isOtherModule reports whether a directory is the root of a nested module, to which these rules do not apply.
 func isOtherModule(name string) bool {
 	_, err := os.Stat(path.Join(name, "go.mod"))
 	return name != "." && err == nil
@@ -225,14 +230,14 @@ func (h *codebase) parse() {
 	})
 }
 
-// fault reports a broken rule at a place.
+// errorAt reports a rule violation at the position of node.
 func (h codebase) errorAt(node ast.Node, format string, args ...any) {
 	h.Helper()
 	position := h.fset.Position(node.Pos())
 	h.Errorf("%s:%d: %s", position.Filename, position.Line, fmt.Sprintf(format, args...))
 }
 
-// matches reports whether a package is in a list of packages and patterns.
+// matches reports whether pkg matches any of the patterns.
 func matches(pkg string, patterns []string) bool {
 	return slices.ContainsFunc(patterns, func(pattern string) bool {
 		parent, wild := strings.CutSuffix(pattern, "/...")
@@ -240,12 +245,13 @@ func matches(pkg string, patterns []string) bool {
 	})
 }
 
-// within reports whether an import path is a package or something below it, major versions included.
+// isWithin reports whether the import path equals name or is below it. That includes major version suffixes.
 func isWithin(imported, name string) bool {
 	return imported == name || strings.HasPrefix(imported, name+"/")
 }
 
-// row returns what a package may import; a package without a row takes the one above, a test package without a row everything.
+// allowedImports returns the patterns that pkg may import. A package without a row in importTable inherits its parent's
+// row, except that a test package without a row may import everything.
 func allowedImports(pkg string) ([]string, bool) {
 	if _, ok := importTable[pkg]; !ok && isTestPackage(pkg) {
 		return []string{everything}, true
@@ -263,7 +269,7 @@ func importPath(spec *ast.ImportSpec) string {
 	return name
 }
 
-// rows checks that the tables name packages that are there: the rule of another one protects nothing.
+// checkTables checks that every package named in the tables exists, because a rule for a missing package has no effect.
 func (h codebase) checkTables() {
 	named := append(slices.Collect(maps.Keys(importTable)), slices.Collect(maps.Keys(deterministic))...)
 	for _, allowed := range importTable {
@@ -281,7 +287,7 @@ func (h codebase) checkTables() {
 	}
 }
 
-// imports checks the import table.
+// checkImports checks all imports against importTable.
 func (h codebase) checkImports() {
 	for _, f := range h.files {
 		allowed, known := allowedImports(f.pkg)
@@ -307,7 +313,7 @@ func (h codebase) checkImports() {
 	}
 }
 
-// libraries checks that each library stays in its packages.
+// checkLibraries checks that each library is imported only by the packages listed for it.
 func (h codebase) checkLibraries() {
 	for _, f := range h.files {
 		if f.test || isTestPackage(f.pkg) {
@@ -324,7 +330,8 @@ func (h codebase) checkLibraries() {
 	}
 }
 
-// determinism checks invariant 2 by what can be seen without types: imports, clocks, goroutines and floats.
+// checkDeterminism checks the parts of invariant 2 that need no type information: imports, clocks, goroutines and
+// floats.
 func (h codebase) checkDeterminism() {
 	for _, f := range h.files {
 		allowed, ok := deterministic[f.pkg]
@@ -377,8 +384,8 @@ func (h codebase) checkPureImport(spec *ast.ImportSpec, pkg, name string, allowe
 	}
 }
 
-// checkMapRanges finds ranges over maps in deterministic packages. The packages are type-checked without the libraries, which gives
-// the types of everything that this module declares itself.
+// checkMapRanges reports iteration over maps in deterministic packages. It type-checks them without their external
+// dependencies, which is enough to resolve every type that this module declares.
 func (h codebase) checkMapRanges() {
 	checker := lenientImporter{codebase: h, done: make(map[string]*types.Package), info: &types.Info{Types: make(map[ast.Expr]types.TypeAndValue)}}
 	for _, pkg := range slices.Sorted(maps.Keys(deterministic)) {
@@ -416,7 +423,7 @@ func (h codebase) checkMapRanges() {
 	}
 }
 
-// isSorted reports whether a function puts what it goes over in order.
+// isSorted reports whether f is slices.Sorted or slices.SortedFunc.
 func isSorted(f *ast.SelectorExpr) bool {
 	x, ok := f.X.(*ast.Ident)
 	return ok && x.Name == "slices" && (f.Sel.Name == "Sorted" || f.Sel.Name == "SortedFunc")
@@ -430,7 +437,7 @@ func isMap(t types.Type) bool {
 	return ok
 }
 
-// lenient type-checks packages of this module and takes every other package for an empty one.
+// lenientImporter type-checks the packages of this module and treats all other packages as empty.
 type lenientImporter struct {
 	codebase codebase
 	done     map[string]*types.Package
@@ -452,14 +459,14 @@ func (l lenientImporter) Import(name string) (*types.Package, error) {
 	p := types.NewPackage(name, path.Base(name))
 	if len(files) > 0 {
 		config := types.Config{Importer: l, Error: func(error) {}}
-		p, _ = config.Check(name, l.codebase.fset, files, l.info) // what the missing libraries leave unknown is no map of ours
+		p, _ = config.Check(name, l.codebase.fset, files, l.info) // errors from the missing libraries do not affect this module's map types
 	}
 	p.MarkComplete()
 	l.done[name] = p
 	return p, nil
 }
 
-// checkPackageComments wants a doc.go in every package: the package's promise, and what it never does.
+// checkPackageComments checks that every package has a doc.go with a package comment.
 func (h codebase) checkPackageComments() {
 	documented := make(map[string]bool)
 	first := make(map[string]source)
@@ -510,7 +517,8 @@ func (h codebase) checkSizes() {
 	}
 }
 
-// checkBannedFunctions finds init functions, because wiring is visible in cmd, and skipped tests, because they protect nothing.
+// checkBannedFunctions reports init functions, because all wiring should be visible in cmd, and calls that skip a test,
+// because a skipped test protects nothing.
 func (h codebase) checkBannedFunctions() {
 	for _, f := range h.files {
 		ast.Inspect(f.tree, func(n ast.Node) bool {
@@ -535,8 +543,8 @@ func isTestingParam(x ast.Expr) bool {
 	return ok && slices.Contains([]string{"t", "b", "f", "tb"}, name.Name)
 }
 
-// places matches what belongs to one machine or one person's setup: hosts of package registries and absolute paths of
-// working copies. It is put together from parts so that it does not match itself.
+// machineSpecific matches strings that are specific to one developer's setup: package registry hosts and absolute paths
+// of working copies. The pattern is assembled from parts so that it does not match its own source.
 var machineSpecific = regexp.MustCompile(strings.Join([]string{
 	`\b(proxy|sum|index)\.golang` + `\.org\b`, `\bgoproxy` + `\.(io|cn)\b`, `\bregistry\.(npmjs|yarnpkg)` + `\.(org|com)\b`,
 	`\b(pypi|files\.pythonhosted|rubygems)` + `\.org\b`, `\b(static\.)?crates` + `\.io\b`, `\brepo1?\.maven` + `\.`,

@@ -15,7 +15,7 @@ var (
 	notInID   = regexp.MustCompile(`[^\p{L}\p{N} _-]`)
 )
 
-// TestDocumentation holds the documentation to the tree: the tests that it names are there, and its links lead somewhere.
+// TestDocumentation checks that every test named in the documentation exists and that every relative link resolves.
 func TestDocumentation(t *testing.T) {
 	var tests strings.Builder
 	pages := make(map[string]string)
@@ -54,7 +54,8 @@ func TestDocumentation(t *testing.T) {
 	}
 }
 
-// hasHeading reports whether a page has a heading with this id, which is its text in lower case with hyphens for spaces.
+// hasHeading reports whether a page has a heading with the given anchor ID. The ID is the heading's text in lower case,
+// with hyphens instead of spaces.
 func hasHeading(page, id string) bool {
 	for _, found := range heading.FindAllStringSubmatch(page, -1) {
 		if strings.ReplaceAll(notInID.ReplaceAllString(strings.ToLower(found[1]), ""), " ", "-") == id {
@@ -64,7 +65,7 @@ func hasHeading(page, id string) bool {
 	return false
 }
 
-// Every reason for which somebody is not signed in is explained.
+// The manual must explain every reason for which a sign-in can be refused.
 func TestDocumentation_explainsRefusalReasons(t *testing.T) {
 	reason := regexp.MustCompile(`Reason = "(\w+)"`)
 	for source, page := range map[string]string{"oidc/refusal.go": "docs/refusals.md", "oidc/local/refusal.go": "docs/passkeys.md"} {

@@ -16,7 +16,7 @@ import (
 	"domicile/internal/seal"
 )
 
-// toAPIApplication returns everything but the secret.
+// toAPIApplication converts an application to its API form, which omits the secret.
 func (s *Service) toAPIApplication(a *directory.Application) api.Application {
 	fields := api.ApplicationFields(a.ApplicationFields)
 	fields.Algorithm = a.KeyUse().Algorithm()
@@ -26,7 +26,7 @@ func (s *Service) toAPIApplication(a *directory.Application) api.Application {
 	}
 }
 
-// setApplicationFields gives an application the chosen fields, if it can have them.
+// setApplicationFields copies the requested fields to an application and validates them.
 func setApplicationFields(call api.Call, a *directory.Application, in *api.ApplicationFields) error {
 	if err := disclosure.CheckList(call, in.Attributes, a.Attributes); err != nil {
 		return err
@@ -34,13 +34,13 @@ func setApplicationFields(call api.Call, a *directory.Application, in *api.Appli
 	a.ApplicationFields = directory.ApplicationFields(*in)
 	a.Name, a.Description = strings.TrimSpace(a.Name), strings.TrimSpace(a.Description)
 	if a.Algorithm == directory.AlgorithmEC {
-		a.Algorithm = "" // as older releases write it
+		a.Algorithm = "" // older releases store this algorithm as an empty string
 	}
 	return cmp.Or(directory.ValidateText("name", a.Name), directory.ValidateText("description", a.Description), a.Validate())
 }
 
-// createApplication registers one of the SaaS company's own applications in the region. Its secret is given here and never
-// again; a public one has none. Errors: KindInvalid with the field; KindTooLarge when there are too many.
+// createApplication registers one of the operator's applications in the region. The client secret is returned only
+// once. Public applications have no secret. The error is KindTooLarge if the region has too many applications.
 func (s *Service) createApplication(ctx context.Context, call api.Call, in api.NewApplication) (api.CreatedApplication, error) {
 	a := &directory.Application{ID: directory.ApplicationID(s.deps.NewID())}
 	var secret seal.Secret
@@ -56,7 +56,6 @@ func (s *Service) createApplication(ctx context.Context, call api.Call, in api.N
 	return api.CreatedApplication{Application: s.toAPIApplication(a), Secret: api.Secret(secret.Reveal())}, nil
 }
 
-// getApplication finds an application. Errors: KindNotFound.
 func (s *Service) getApplication(ctx context.Context, call api.Call, _ api.None) (api.Application, error) {
 	a, err := s.findApplication(ctx, call)
 	if err != nil {
@@ -87,8 +86,7 @@ func (s *Service) listApplications(ctx context.Context, _ api.Call, _ api.None) 
 	return api.Applications{Applications: collections.Map(all, s.toAPIApplication)}, nil
 }
 
-// updateApplication changes the named fields of an application; its secret stays. Errors: KindInvalid with the field,
-// KindNotFound.
+// updateApplication applies a patch to an application. It does not change the secret.
 func (s *Service) updateApplication(ctx context.Context, call api.Call, in api.Patch[api.ApplicationFields]) (api.Application, error) {
 	return s.changeApplication(ctx, call, func(a *directory.Application) error {
 		fields, err := ledger.ApplyPatch(in, api.ApplicationFields(a.ApplicationFields))
@@ -99,8 +97,9 @@ func (s *Service) updateApplication(ctx context.Context, call api.Call, in api.P
 	})
 }
 
-// rotateApplicationSecret gives an application a new secret, this once. The one before stays good until finishApplicationRotation.
-// Errors: KindNotFound; KindConflict for a public application, and while a rotation is under way.
+// rotateApplicationSecret generates a new secret for an application and returns it only once. The previous secret stays
+// valid until finishApplicationRotation is called. The error is KindConflict if the application is public or a rotation
+// is already in progress.
 func (s *Service) rotateApplicationSecret(ctx context.Context, call api.Call, _ api.None) (api.CreatedApplication, error) {
 	secret, hash := s.mintApplicationSecret()
 	a, err := s.changeApplication(ctx, call, func(a *directory.Application) error {
@@ -116,8 +115,7 @@ func (s *Service) rotateApplicationSecret(ctx context.Context, call api.Call, _ 
 	return api.CreatedApplication{Application: a, Secret: api.Secret(secret.Reveal())}, err
 }
 
-// finishApplicationRotation ends the overlap: the secret before is refused as soon as this applies. Where no rotation is under way
-// it changes nothing. Errors: KindNotFound.
+// finishApplicationRotation invalidates the previous secret. It has no effect if no rotation is in progress.
 func (s *Service) finishApplicationRotation(ctx context.Context, call api.Call, _ api.None) (api.Application, error) {
 	return s.changeApplication(ctx, call, func(a *directory.Application) error {
 		a.PreviousHash = directory.Hash{}
@@ -125,13 +123,14 @@ func (s *Service) finishApplicationRotation(ctx context.Context, call api.Call, 
 	})
 }
 
-// deleteApplication removes an application: nobody signs in to it any more, and its tokens are refused. Errors: KindNotFound.
+// deleteApplication deletes an application. Users can no longer sign in to it, and its tokens are rejected.
 func (s *Service) deleteApplication(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
 	_, err := s.Propose(ctx, call, &command.DeleteApplication{ID: directory.ApplicationID(call.ID)})
 	return api.None{}, err
 }
 
-// changeApplication changes a copy of the present record, again while others are faster.
+// changeApplication applies change to a copy of the current record and stores the result. It retries on a version
+// conflict.
 func (s *Service) changeApplication(ctx context.Context, call api.Call, change func(*directory.Application) error) (api.Application, error) {
 	var next directory.Application
 	err := ledger.RetryIfStale(func() error {
@@ -151,7 +150,7 @@ func (s *Service) changeApplication(ctx context.Context, call api.Call, change f
 	return s.toAPIApplication(&next), nil
 }
 
-// putApplication writes an application over the version that it has.
+// putApplication stores an application if a.Version is still current, and updates the version and timestamps in a.
 func (s *Service) putApplication(ctx context.Context, call api.Call, a *directory.Application) error {
 	result, err := s.Propose(ctx, call, &command.PutApplication{
 		ID: a.ID, ExpectVersion: a.Version, SecretHash: a.SecretHash, PreviousHash: a.PreviousHash, ApplicationFields: a.ApplicationFields,

@@ -14,7 +14,7 @@ import (
 	"domicile/scim/schema"
 )
 
-// listAttributes says which attributes an organization's people can have, and who gets each. Errors: KindNotFound.
+// listAttributes returns the attributes that an organization's users can have, and the recipients of each attribute.
 func (s *Service) listAttributes(ctx context.Context, call api.Call, _ api.None) (api.Attributes, error) {
 	view, o, err := s.Read(ctx, call)
 	if err != nil {
@@ -33,7 +33,8 @@ func (s *Service) listAttributes(ctx context.Context, call api.Call, _ api.None)
 	})}, nil
 }
 
-// attributeNames names the standard attributes, and those of an organization's schemas that are stored.
+// attributeNames returns the names of the standard attributes and of the stored user attributes in an organization's
+// extension schemas.
 func attributeNames(o *state.Organization) []string {
 	names := directory.StandardAttributes()
 	for stored := range o.Schemas() {
@@ -50,7 +51,8 @@ func attributeNames(o *state.Organization) []string {
 	return names
 }
 
-// validateWithheld refuses a name that is new on the list and no attribute of the organization: a slip would withhold nothing, in silence.
+// validateWithheld rejects a newly withheld extension attribute that none of the organization's schemas defines.
+// Otherwise, a typo would silently withhold nothing.
 func validateWithheld(o *state.Organization, withheld []string) error {
 	for _, name := range withheld {
 		if strings.Contains(name, ":") && !slices.Contains(o.Record().Withheld, name) && !directory.ListsAttribute(attributeNames(o), name) {
@@ -60,7 +62,7 @@ func validateWithheld(o *state.Organization, withheld []string) error {
 	return nil
 }
 
-// listUserAttributes returns those of a user's attributes that the caller may see. Errors: KindNotFound.
+// listUserAttributes returns the attributes of a user that the caller is allowed to see.
 func (s *Service) listUserAttributes(_ context.Context, call api.Call, o *state.Organization, _ api.None) (out api.UserAttributes, err error) {
 	user, ok := o.User(directory.ResourceID(call.ID))
 	if !ok {

@@ -19,8 +19,8 @@ import (
 	"domicile/internal/collections"
 )
 
-// listAudit returns a page of an audit log, of an organization's or the region's own, newest first. Rows that are pushed out between two
-// pages are missing. Errors: KindInvalid, KindNotFound.
+// listAudit returns a page of an organization's or the region's audit log, newest first. Rows that are evicted between
+// two page requests are skipped.
 func (s *Service) listAudit(ctx context.Context, call api.Call, in api.AuditQuery) (api.Audit, error) {
 	size, older, err := paging.ParseNewestFirst(in.Paging)
 	if err != nil {
@@ -35,7 +35,7 @@ func (s *Service) listAudit(ctx context.Context, call api.Call, in api.AuditQuer
 	return api.Audit{NextPage: next, Oldest: log.oldest, Rows: collections.Map(rows, log.toAPIRow)}, nil
 }
 
-// saveAudit returns all rows that a query is about. Errors: KindInvalid, KindNotFound.
+// saveAudit returns all audit rows that match a query as a CSV file.
 func (s *Service) saveAudit(ctx context.Context, call api.Call, in api.AuditQuery) (api.Download, error) {
 	log, rows, err := s.auditRows(ctx, call, &in)
 	if err != nil {
@@ -44,7 +44,7 @@ func (s *Service) saveAudit(ctx context.Context, call api.Call, in api.AuditQuer
 	return newCSVDownload("audit.csv", collections.MapSeq(rows, log.toAPIRow)), nil
 }
 
-// exportAudit returns a whole log as a file that can be verified. Errors: KindNotFound.
+// exportAudit returns an entire audit log as a signed file that can be verified.
 func (s *Service) exportAudit(ctx context.Context, call api.Call, _ api.None) (api.Download, error) {
 	_, newestFirst, err := s.auditRows(ctx, call, new(api.AuditQuery))
 	if err != nil {
@@ -62,12 +62,12 @@ func (s *Service) exportAudit(ctx context.Context, call api.Call, _ api.None) (a
 // auditLog is the audit log of an organization, or of the region.
 type auditLog struct {
 	view         *state.View
-	o            *state.Organization // nil: the region's
-	deletedTeams map[string]string   // see deletedTeamNames
-	oldest       *time.Time          // row; nil: there is none
+	o            *state.Organization // nil for the region's log
+	deletedTeams map[string]string   // names by team ID; see deletedTeamNames
+	oldest       *time.Time          // time of the oldest row; nil if the log is empty
 }
 
-// auditRows returns the rows that a query is about, newest first.
+// auditRows returns the audit rows that match a query, newest first.
 func (s *Service) auditRows(ctx context.Context, call api.Call, q *api.AuditQuery) (*auditLog, iter.Seq[*directory.AuditRow], error) {
 	inPeriod, err := periodFilter(q.Period)
 	if err != nil {
@@ -96,9 +96,9 @@ func (s *Service) auditRows(ctx context.Context, call api.Call, q *api.AuditQuer
 	}), nil
 }
 
-// userFilter returns the test for what somebody did, or what was done to them.
+// userFilter returns a predicate that matches the rows whose actor or subject is the user that query identifies.
 func (l *auditLog) userFilter(query string, rows iter.Seq[*directory.AuditRow]) func(*directory.AuditRow) bool {
-	if l.o == nil { // who acts on the region has no name but the ledger's
+	if l.o == nil { // the region's log knows actors only by their ledger names
 		return func(row *directory.AuditRow) bool { return row.Actor == query || row.Subject == query }
 	}
 	matchesActorOrSubject := func(row *directory.AuditRow, match func(directory.ResourceID, ...string) bool) bool {
@@ -116,7 +116,7 @@ func (l *auditLog) userFilter(query string, rows iter.Seq[*directory.AuditRow]) 
 		func(row *directory.AuditRow) bool { return matchesActorOrSubject(row, partial.matchesPartially) })
 }
 
-// rowContains reports whether a row has a folded text in any name, address or value, or in what was changed.
+// rowContains reports whether any name, address, value or change in a row contains key, which must be case-folded.
 func (l *auditLog) rowContains(row *directory.AuditRow, key string) bool {
 	values := []string{row.Actor, row.Event, row.Subject, row.Detail, string(row.Organization)}
 	for _, c := range row.Changes {
@@ -148,7 +148,7 @@ func (l *auditLog) toAPIRow(row *directory.AuditRow) api.AuditRow {
 	return out
 }
 
-// resolveMentions finds what the ids in a row stand for.
+// resolveMentions returns the resources that the IDs in a row refer to.
 func (l *auditLog) resolveMentions(row *directory.AuditRow) []api.Mention {
 	if l.o != nil {
 		return resolveOrganizationMentions(l.view, l.o, row, l.deletedTeams)
@@ -169,7 +169,8 @@ func (l *auditLog) resolveMentions(row *directory.AuditRow) []api.Mention {
 	return mentions
 }
 
-// deletedTeamNames returns the last names of deleted teams, by their ids, as far as the log has them.
+// deletedTeamNames maps the ID of each deleted team to the name that it last had, if the audit log still records the
+// deletion.
 func deletedTeamNames(o *state.Organization) map[string]string {
 	names := make(map[string]string)
 	for row := range o.Audit() {
@@ -180,7 +181,7 @@ func deletedTeamNames(o *state.Organization) map[string]string {
 	return names
 }
 
-// resolveOrganizationMentions finds what the ids in a row stand for.
+// resolveOrganizationMentions returns the resources that the IDs in a row of an organization's audit log refer to.
 func resolveOrganizationMentions(view *state.View, o *state.Organization, row *directory.AuditRow, deletedTeams map[string]string) []api.Mention {
 	mentions := []api.Mention{}
 	if seq, err := strconv.ParseUint(row.Subject, 10, 64); err == nil && strings.HasPrefix(row.Event, "loss.") {
@@ -206,7 +207,8 @@ func resolveOrganizationMentions(view *state.View, o *state.Organization, row *d
 	return mentions
 }
 
-// describeID finds what has an id; an empty kind: nothing has.
+// describeID returns the kind and name of the resource with the given ID. The kind is empty if there is no such
+// resource.
 func describeID(view *state.View, o *state.Organization, id string) (kind, name string) {
 	if user, ok := o.User(directory.ResourceID(id)); ok {
 		return "user", cmp.Or(user.DisplayName, user.UserName)

@@ -16,8 +16,9 @@ import (
 	"domicile/internal/api"
 )
 
-// getBackup copies the ledger, encrypted, with every write that was acknowledged before the call. A Close without an error says that all of it
-// was sent. A node makes one backup at a time (KindUnavailable). After an error what was written is useless.
+// getBackup returns an encrypted copy of the ledger that includes every write acknowledged before the call. A
+// successful Close of the destination confirms that the whole backup was sent. After an error, the partial output is
+// unusable. A node creates one backup at a time, and concurrent downloads fail with KindUnavailable.
 func (s *Service) getBackup(ctx context.Context, call api.Call, _ api.None) (api.Download, error) {
 	start := directory.Time(s.deps.Now().UnixMicro())
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
@@ -41,7 +42,7 @@ func (s *Service) getBackup(ctx context.Context, call api.Call, _ api.None) (api
 		if view.Level() < command.FifthLevel {
 			return nil
 		}
-		// The backup is good whether or not this is written: it is only that somebody may be warned for nothing.
+		// The backup is valid even if recording it fails. At worst, the operator gets an unnecessary warning.
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), recordBackupTimeout)
 		defer cancel()
 		_, _ = s.Propose(ctx, api.Call{Caller: call.Caller}, &command.NoteBackup{Began: start, Seq: view.Seq(), Size: w.size.Load()})
@@ -49,7 +50,7 @@ func (s *Service) getBackup(ctx context.Context, call api.Call, _ api.None) (api
 	}}, nil
 }
 
-// Backup writes a backup that the region takes by itself.
+// Backup writes a backup on behalf of the region itself, for example a scheduled one.
 func (s *Service) Backup(ctx context.Context, to io.WriteCloser) error {
 	download, err := s.getBackup(ctx, api.Call{Caller: api.Caller{Actor: "jobs", Authority: api.Operator}}, api.None{})
 	if err != nil {
@@ -58,10 +59,10 @@ func (s *Service) Backup(ctx context.Context, to io.WriteCloser) error {
 	return download.Write(ctx, to)
 }
 
-// recordBackupTimeout bounds how long the end of a backup waits for a region without a leader.
+// recordBackupTimeout limits how long recording a finished backup may wait if the region has no leader.
 const recordBackupTimeout = 5 * time.Second
 
-// countingWriter counts the bytes that are written.
+// countingWriter counts the bytes written to an io.WriteCloser.
 type countingWriter struct {
 	io.WriteCloser
 	size *atomic.Uint64
@@ -74,7 +75,7 @@ func (c *countingWriter) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// getLastBackup returns the newest backup that this node knows of.
+// getLastBackup returns the most recent backup known to this node.
 func (s *Service) getLastBackup(ctx context.Context, _ api.Call, _ api.None) (api.LastBackup, error) {
 	view, err := s.deps.Viewer.View(ctx, state.Local())
 	if err != nil {
@@ -105,7 +106,7 @@ func (s *Service) backupWarnings(ctx context.Context) []api.BackupWarning {
 			continue
 		}
 		calls.Go(func() {
-			// The position is beyond the node's destinations, so the report is small.
+			// Pass an offset past the end of the node's list of destinations to keep the report small.
 			if data, err := s.deps.Operator.Describe(ctx, member, math.MaxInt32/2); err == nil {
 				_ = json.Unmarshal(data, &reports[i])
 			}

@@ -15,10 +15,11 @@ import (
 	"domicile/internal/api"
 )
 
-// progressInterval is the pause between two lines of progress. It keeps proxies from closing the connection during a long backup.
+// progressInterval is the interval between progress lines, which keep proxies from closing the connection during a long
+// backup.
 const progressInterval = 2 * time.Second
 
-// createBackup takes a backup into the region's backup location.
+// createBackup writes a new backup to the region's backup location.
 func (s *Service) createBackup(ctx context.Context, call api.Call, _ api.None) (api.Download, error) {
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
@@ -36,7 +37,7 @@ func (s *Service) createBackup(ctx context.Context, call api.Call, _ api.None) (
 	}}, nil
 }
 
-// addBackup takes the backup, and reports its progress and its result.
+// addBackup creates a backup and streams its progress and result to out.
 func (s *Service) addBackup(ctx context.Context, call api.Call, out *json.Encoder) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -66,7 +67,7 @@ func (s *Service) addBackup(ctx context.Context, call api.Call, out *json.Encode
 			if err == nil {
 				return out.Encode(api.BackupProgress{Size: size.Load(), Backup: new(api.Backup(created))})
 			}
-			if responseStarted { // The status was sent, so only a line can carry the cause.
+			if responseStarted { // The HTTP status was already sent, so report the error in a progress line.
 				_ = out.Encode(api.BackupProgress{Size: size.Load(), Error: err.Error()})
 			}
 			return toAPIBackupError(err)
@@ -74,7 +75,7 @@ func (s *Service) addBackup(ctx context.Context, call api.Call, out *json.Encode
 	}
 }
 
-// toAPIBackupError translates an error of Store.Add for the API.
+// toAPIBackupError converts an error from Store.Add to an API error.
 func toAPIBackupError(err error) error {
 	if _, ok := errors.AsType[*backup.EarlierRegionError](err); ok {
 		return directory.Errorf(directory.KindConflict, "", "no backup was taken: %s", err)

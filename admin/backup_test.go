@@ -14,7 +14,8 @@ import (
 	"domicile/internal/api"
 )
 
-// downloadBuffer takes a backup; what is left cannot be sent where it has a fault.
+// downloadBuffer collects a download in memory. Close returns closeErr, which simulates a failure to send the last
+// bytes.
 type downloadBuffer struct {
 	bytes.Buffer
 	closeErr error
@@ -22,7 +23,7 @@ type downloadBuffer struct {
 
 func (r *downloadBuffer) Close() error { return r.closeErr }
 
-// reentrantWriter tries another backup while it takes one.
+// reentrantWriter calls try on every write, to start a second backup while the first one is in progress.
 type reentrantWriter struct {
 	downloadBuffer
 	try func() error
@@ -34,7 +35,7 @@ func (b *reentrantWriter) Write(p []byte) (int, error) {
 	return b.downloadBuffer.Write(p)
 }
 
-// downloadBackup has a backup written to a receiver.
+// downloadBackup writes a backup to the given writer.
 func (h *harness) downloadBackup(t *testing.T, to io.WriteCloser) error {
 	t.Helper()
 	return apitest.Run(t, h, api.Do.GetBackup, apitest.AsOperator()).Write(t.Context(), to)
@@ -72,7 +73,7 @@ func TestBackup(t *testing.T) {
 	}
 }
 
-// The region remembers the newest backup that was sent whole, and says when there was none for too long.
+// The region records the latest backup that was sent completely, and reports when the next one is overdue.
 func TestBackup_recordsLastCompleteBackup(t *testing.T) {
 	h := newHarness(t)
 	take := func(to *downloadBuffer) error { return h.downloadBackup(t, to) }

@@ -10,8 +10,8 @@ import (
 	"domicile/internal/api"
 )
 
-// CallerBySession returns the authority of a signed-in person in the console. A break-glass address, and the root user's, must still be one: its
-// session may be there a moment longer. Errors: KindUnavailable.
+// CallerBySession returns the caller for a user who is signed in to the console. It checks that a break-glass or root
+// address is still configured as one, because a session can briefly outlive the removal of its address.
 func (s *Service) CallerBySession(ctx context.Context, user *directory.User, session *directory.Session) (api.Caller, error) {
 	o, err := s.sessionOrganization(ctx, session)
 	if err != nil {
@@ -29,7 +29,7 @@ func (s *Service) CallerBySession(ctx context.Context, user *directory.User, ses
 	return caller, nil
 }
 
-// AdministeredTeams lists the teams that somebody who is signed in administers. Errors: KindUnavailable.
+// AdministeredTeams returns the teams that a signed-in user administers.
 func (s *Service) AdministeredTeams(ctx context.Context, user *directory.User, session *directory.Session) ([]directory.TeamAccess, error) {
 	o, err := s.sessionOrganization(ctx, session)
 	if err != nil {
@@ -39,7 +39,7 @@ func (s *Service) AdministeredTeams(ctx context.Context, user *directory.User, s
 	return slices.DeleteFunc(teams, func(t directory.TeamAccess) bool { return t.Role != directory.RoleAdministrator }), nil
 }
 
-// sessionOrganization finds the organization of a session in this node's memory.
+// sessionOrganization looks up the organization of a session in this node's local view.
 func (s *Service) sessionOrganization(ctx context.Context, session *directory.Session) (*state.Organization, error) {
 	view, err := s.deps.Viewer.View(ctx, state.Local())
 	if err != nil {
@@ -51,7 +51,7 @@ func (s *Service) sessionOrganization(ctx context.Context, session *directory.Se
 	return nil, ledger.OrganizationNotFound(session.Organization)
 }
 
-// userAuthority says as what a person of an organization uses the console.
+// userAuthority returns the authority that a user has in the console, or 0 if the user has no access.
 func userAuthority(o *state.Organization, user *directory.User, now directory.Time) api.Authority {
 	if user.Source == directory.SourceRoot && o.Record().AccountKind(user.Email()) != directory.AccountRoot || o.IsLockedOut(user, now) {
 		return 0
@@ -59,13 +59,13 @@ func userAuthority(o *state.Organization, user *directory.User, now directory.Ti
 	return authorities[o.Access(user, now).Role]
 }
 
-// authorities says as what people use the console by their role in the organization.
+// authorities maps organization roles to authorities in the console.
 var authorities = map[directory.RoleID]api.Authority{
 	directory.RoleMember: api.Person, directory.RoleAdministrator: api.Administrator, directory.RoleOwner: api.Owner,
 }
 
-// CallerOrganization finds the organization of a slug, if the caller acts there; without a slug the only one where the caller does. Errors: KindNotFound,
-// KindUnavailable.
+// CallerOrganization returns the organization with the given slug, or the caller's own organization if slug is empty.
+// The error is KindNotFound if the organization does not exist or the caller has no access to it.
 func (s *Service) CallerOrganization(ctx context.Context, caller api.Caller, slug string) (*directory.Organization, error) {
 	view, err := s.deps.Viewer.View(ctx, state.Local())
 	if err != nil {

@@ -16,5 +16,5 @@ func (s *Service) TryConnectionRequest(ctx context.Context, call api.Call) (*con
 	return s.connections.PrepareTestSignIn(ctx, call)
 }
 
-// RecheckDomains verifies again the domains whose check is due; see connection.Service.RecheckDomains.
+// RecheckDomains re-verifies the domains that are due for a check; see connection.Service.RecheckDomains.
 func (s *Service) RecheckDomains(ctx context.Context) error { return s.connections.RecheckDomains(ctx) }

@@ -11,8 +11,8 @@ import (
 	"domicile/internal/collections"
 )
 
-// listCredentials returns a page of what addresses of an organization sign in with here, by address. Errors: KindInvalid,
-// KindNotFound.
+// listCredentials returns a page of an organization's local credentials (passkeys and recovery codes), sorted by email
+// address.
 func (s *Service) listCredentials(ctx context.Context, call api.Call, in api.Paging) (api.CredentialsList, error) {
 	size, after, err := paging.Parse(in)
 	if err != nil {
@@ -30,7 +30,8 @@ func (s *Service) listCredentials(ctx context.Context, call api.Call, in api.Pag
 	})}, nil
 }
 
-// toAPICredentials returns what an address signs in with, and what it is to its organization now.
+// toAPICredentials converts local credentials to their API form. kind is the current account kind of their email
+// address.
 func toAPICredentials(c *directory.Credentials, kind directory.AccountKind) api.Credentials {
 	return api.Credentials{
 		ID: c.Handle, Email: c.Email, AccountKind: kind.String(), Recovery: len(c.Recovery), Link: c.LatestLinkExpiry().UTCOrNil(),
@@ -40,8 +41,8 @@ func toAPICredentials(c *directory.Credentials, kind directory.AccountKind) api.
 	}
 }
 
-// deleteCredentials removes all that an address signs in with here, by the handle of its credentials, and ends the sessions
-// that it opened. Errors: KindNotFound.
+// deleteCredentials deletes the local credentials with the given handle and ends the sessions that were opened with
+// them.
 func (s *Service) deleteCredentials(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err != nil {

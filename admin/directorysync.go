@@ -15,7 +15,8 @@ import (
 	"domicile/internal/collections"
 )
 
-// syncStep is a step of a request for SCIM. api.DirectorySyncOperations says who may take which.
+// syncStep is a state transition of a directory sync (SCIM) request. api.DirectorySyncOperations defines who may
+// perform each one.
 type syncStep struct {
 	verb string
 	from []directory.ProvisioningState
@@ -30,15 +31,16 @@ var (
 	syncActivate = syncStep{"activated", []directory.ProvisioningState{directory.SCIMApproved}, directory.SCIMActive}
 )
 
-// syncStepMethod returns the operation that takes a step of a request for SCIM. Errors: KindNotFound, KindForbidden when the plan does not
-// include SCIM, KindConflict from a state that does not allow it, and where sign-in is not live yet.
+// syncStepMethod returns the API method that performs a step of a directory sync request. The method fails with
+// KindForbidden if the plan does not include SCIM, and with KindConflict if the current state does not allow the step
+// or single sign-on is not set up yet.
 func (s *Service) syncStepMethod(step syncStep) api.Method[api.None, api.Organization] {
 	return func(ctx context.Context, call api.Call, _ api.None) (api.Organization, error) {
 		return s.applySyncStep(ctx, call, step, "")
 	}
 }
 
-// syncReviewMethod is syncStepMethod for the operator, who may say something with it. Errors, besides those: KindInvalid with the field.
+// syncReviewMethod is like syncStepMethod, but for the operator, who can attach a note to the step.
 func (s *Service) syncReviewMethod(step syncStep) api.Method[api.ProvisioningReview, api.Organization] {
 	return func(ctx context.Context, call api.Call, in api.ProvisioningReview) (api.Organization, error) {
 		note := input.NormalizeNote(in.Note)
@@ -75,8 +77,8 @@ const (
 	reviewDirectorySync = "directory_sync"
 )
 
-// reviewRequests returns a page of all that waits for the operator, by organization: its request for SCIM alone comes before those for
-// connections. Errors: KindInvalid.
+// reviewRequests returns a page of the requests that await the operator's review, sorted by organization. An
+// organization's standalone directory sync request comes before its connection requests.
 func (s *Service) reviewRequests(ctx context.Context, _ api.Call, in api.Paging) (api.Reviews, error) {
 	size, after, err := paging.Parse(in)
 	if err != nil {

@@ -10,7 +10,8 @@ import (
 	"domicile/internal/api"
 )
 
-// An owner asks for SCIM alone, the operator reviews it, and the owner switches it on: as the plan allows, once sign-in is live.
+// An owner requests directory sync without a connection, the operator reviews the request, and the owner activates it.
+// The plan must include SCIM, and single sign-on must already be set up.
 func TestDirectorySync(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	h.PutSettings(t, api.Settings{Plans: []api.Plan{basic, business}, DefaultPlan: "business"})
@@ -32,13 +33,13 @@ func TestDirectorySync(t *testing.T) {
 		t.Fatalf("returned %+v", got)
 	}
 	apitest.Run(t, h, api.Do.RequestDirectorySync, owner)
-	apitest.WantRejected(t, h, api.Do.ApproveDirectorySync, apitest.AsOperator(org), directory.KindConflict, "scim") // nobody could sign in
+	apitest.WantRejected(t, h, api.Do.ApproveDirectorySync, apitest.AsOperator(org), directory.KindConflict, "scim") // single sign-on is not set up yet
 	apitest.Run(t, h, api.Do.CreateConnection, apitest.AsOperator(org), apitest.NewConnection(issuer))
 	apitest.Run(t, h, api.Do.ApproveDirectorySync, apitest.AsOperator(org))
 	if got := apitest.Run(t, h, api.Do.ActivateDirectorySync, owner); got.SCIM != "active" || got.SCIMBase == "" {
 		t.Fatalf("activated %+v", got)
 	}
-	apitest.WantRejected(t, h, api.Do.WithdrawDirectorySync, owner, directory.KindConflict, "scim") // what is active is the operator's to switch off
+	apitest.WantRejected(t, h, api.Do.WithdrawDirectorySync, owner, directory.KindConflict, "scim") // only the operator can turn off active SCIM
 
 	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org), apitest.OrganizationPatch(`{"scim": "off", "plan": "basic"}`))
 	apitest.WantRejected(t, h, api.Do.RequestDirectorySync, owner, directory.KindForbidden, "scim")
@@ -56,7 +57,7 @@ func TestDirectorySync_oneConcurrentRequestWins(t *testing.T) {
 	})
 }
 
-// What an owner asks for with a connection is reviewed with it, and kept when the request is edited.
+// Directory sync that is requested as part of a connection request is reviewed and approved together with it.
 func TestConnectionRequest_includesDirectorySync(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	h.PutSettings(t, api.Settings{Plans: []api.Plan{business, basic}, DefaultPlan: "business"})
@@ -78,7 +79,7 @@ func TestConnectionRequest_includesDirectorySync(t *testing.T) {
 	}
 }
 
-// All that waits for the operator is in one list, page by page.
+// All requests that await the operator's review appear in one paginated list.
 func TestReviewRequests(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	both, neither := h.CreateOrganization(t, "both"), h.CreateOrganization(t, "neither")

@@ -1,5 +1,6 @@
-// Package admin is the service for owners and operators: settings, organizations, SCIM tokens and OAuth 2.0 clients,
-// applications, extension schemas, users, sessions and linked accounts, and logs. It also authenticates API keys, console links
-// and set-up links.
-// It never speaks HTTP, never returns a stored secret, and never writes anything but commands.
+// Package admin implements the administration API for owners and operators: settings, organizations, SCIM tokens and
+// OAuth 2.0 clients, applications, extension schemas, users, sessions, linked accounts and logs. It also authenticates
+// API keys, console links and setup links.
+//
+// The package never handles HTTP requests, never returns a stored secret, and changes state only by proposing commands.
 package admin

@@ -12,8 +12,8 @@ import (
 	"domicile/internal/api"
 )
 
-// What is chosen about something is kept: it is in the answer, in the ledger, and in the ledger that a node reads from a snapshot. A
-// field that was forgotten on the way fails here, and so does one without a value in these samples.
+// Every configurable field must survive a round trip through the API, the ledger and a snapshot. The test fails if a
+// field is dropped along the way, or if the samples below have no value for it.
 func TestFields_surviveRoundTrip(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	h.PutSettings(t, api.Settings{Plans: []api.Plan{business}})
@@ -66,7 +66,7 @@ func TestFields_surviveRoundTrip(t *testing.T) {
 	}
 }
 
-// reloadFromSnapshot has the ledger go on from its own snapshot, as a new node does.
+// reloadFromSnapshot restores the ledger from its own snapshot, as a new node would.
 func (h *harness) reloadFromSnapshot(t *testing.T) {
 	t.Helper()
 	var snapshot bytes.Buffer

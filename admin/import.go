@@ -19,7 +19,8 @@ import (
 	"domicile/internal/api"
 )
 
-// importPart takes in a part of what an organization had at another service. Rows that cannot come are in the answer. Errors: KindUnavailable.
+// importPart imports one part of an organization's data from another service. Rows that cannot be imported are reported
+// in the response.
 func (s *Service) importPart(ctx context.Context, call api.Call, in api.ImportPart) (out api.ImportOutcomes, err error) {
 	err = ledger.RetryIfStale(func() error {
 		view, err := s.Viewer.View(ctx, state.Confirmed())
@@ -38,7 +39,7 @@ func (s *Service) importPart(ctx context.Context, call api.Call, in api.ImportPa
 	return out, err
 }
 
-// withDraft returns a console that reads and writes a draft in place of the ledger.
+// withDraft returns a Service that reads from and writes to a draft instead of the ledger.
 func (s *Service) withDraft(draft *importer.Draft) *Service {
 	deps := s.deps
 	deps.Proposer, deps.Viewer = draft, draft
@@ -68,7 +69,7 @@ func (s *Service) importIntoDraft(ctx context.Context, call api.Call, draft *imp
 	return out, err
 }
 
-// importOrganization finds the organization that is meant, or makes it.
+// importOrganization finds the organization that in refers to, or creates it.
 func (s *Service) importOrganization(ctx context.Context, call api.Call, in *api.ImportOrganization, row *api.ImportOutcome) error {
 	view, err := s.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
@@ -101,7 +102,8 @@ func (s *Service) importOrganization(ctx context.Context, call api.Call, in *api
 	return err
 }
 
-// dropPublicEmailDomains leaves out the domains of public mail services, with a note. An imported domain counts as verified.
+// dropPublicEmailDomains returns domains without those of public email services, and adds a note to row for each one
+// that it drops. This is necessary because imported domains count as verified.
 func dropPublicEmailDomains(domains []string, row *api.ImportOutcome) []string {
 	return slices.DeleteFunc(slices.Clone(domains), func(domain string) bool {
 		own, _ := publicsuffix.EffectiveTLDPlusOne(input.FoldDomain(domain))
@@ -133,7 +135,7 @@ func (s *Service) importConnection(ctx context.Context, call api.Call, in api.Ne
 		return directory.Errorf(directory.KindInvalid, "client_secret", "its client secret is masked or missing: create the connection yourself, and import again")
 	}
 	domains := dropPublicEmailDomains(in.Domains, row)
-	if len(domains) == 0 && len(in.Domains) > 0 && in.JustInTime { // Without domains it would admit people of all of them.
+	if len(domains) == 0 && len(in.Domains) > 0 && in.JustInTime { // Without domains, the connection would admit users from any domain.
 		in.JustInTime = false
 		row.Notes = append(row.Notes, "just_in_time is off: none of the connection's domains was imported")
 	}
@@ -144,10 +146,11 @@ func (s *Service) importConnection(ctx context.Context, call api.Call, in api.Ne
 	return err
 }
 
-// never is a time that no ledger reaches.
+// never is a time that the ledger will never reach.
 const never directory.Time = 1 << 62
 
-// importEndpoint takes over a SCIM endpoint. It is live already, so it does not wait for sign-in to be. The token comes last: it opens the endpoint.
+// importEndpoint imports a SCIM endpoint. The endpoint is already in use, so it is activated even if single sign-on is
+// not set up yet. The token is imported last, because it opens the endpoint to requests.
 func (s *Service) importEndpoint(ctx context.Context, call api.Call, in *api.ImportSCIM, row *api.ImportOutcome) error {
 	o, err := s.organizationWithSCIM(ctx, call)
 	if err != nil {
@@ -180,7 +183,7 @@ func (s *Service) importEndpoint(ctx context.Context, call api.Call, in *api.Imp
 	row.Outcome, row.ID = api.ImportCreated, s.deps.NewID()
 	_, err = s.Propose(ctx, call, &command.CreateToken{
 		Tokens: []command.NewToken{{ID: directory.TokenID(row.ID), Hash: directory.Hash(hash), Name: "Imported"}},
-		// An organization imports a token once, so that revoking it lasts.
+		// An organization can import a token only once, so that a later import cannot undo its revocation.
 		Consume: sha256.Sum256(append([]byte("imported token\x00"+call.Organization), hash...)), ConsumeExpiry: never,
 	})
 	switch directory.KindOf(err) {

@@ -13,8 +13,8 @@ import (
 	"domicile/internal/api"
 )
 
-// inviteUser makes a user by hand, who may sign in and whom the organization's IdP does not see. Errors: KindInvalid with
-// the field, KindNotFound, KindConflict when the address is somebody's userName.
+// inviteUser creates a user manually. The user can sign in but is not visible to the organization's IdP. The error is
+// KindConflict if the email address is already another user's userName.
 func (s *Service) inviteUser(ctx context.Context, call api.Call, in api.NewUser) (api.User, error) {
 	in.Email, in.DisplayName = strings.TrimSpace(in.Email), strings.TrimSpace(in.DisplayName)
 	if err := validateInvitedUser(&in); err != nil {
@@ -44,8 +44,9 @@ func (s *Service) inviteUser(ctx context.Context, call api.Call, in api.NewUser)
 	return out, nil
 }
 
-// sendInvitation mails the link of an open invitation again. Errors: KindNotFound; KindInvalid for an end that is over;
-// KindForbidden for an owner's invitation; KindConflict when the person has come, and right after another mail.
+// sendInvitation resends the email for an open invitation. The error is KindInvalid if the new expiry is in the past,
+// KindForbidden if the invitation is for an owner, and KindConflict if it was already accepted or was sent very
+// recently.
 func (s *Service) sendInvitation(ctx context.Context, call api.Call, in api.InvitationAgain) (out api.UserWithGroups, err error) {
 	id := directory.ResourceID(call.ID)
 	err = s.Change(ctx, call, func(_ *state.View, o *state.Organization) error {
@@ -87,7 +88,8 @@ func validateEmail(address string) error {
 
 const maxDisplayName = 200
 
-// invitedUserFields returns the user as SCIM keeps users, so that it may be handed over to the IdP later.
+// invitedUserFields returns the fields of an invited user in the form that SCIM stores, so that the user can be handed
+// over to the IdP later.
 func invitedUserFields(in *api.NewUser) command.UserFields {
 	person := directory.Person{UserName: in.Email, DisplayName: in.DisplayName, Email: in.Email}
 	key := directory.Fold(in.Email)

@@ -18,24 +18,27 @@ import (
 )
 
 const (
-	defaultKeyLifetime = 365 * 24 * time.Hour // where nobody says another one
-	// consoleLinkLifetime is how long a link that opens the console may be on its way.
+	defaultKeyLifetime = 365 * 24 * time.Hour // used if the request has no expiry
+	// consoleLinkLifetime is how long a console link can be redeemed.
 	consoleLinkLifetime = 10 * time.Minute
 
-	// maxCreators limits the creators that a key remembers. It is above the number of keys that can exist in one line of descent.
+	// maxCreators limits the length of a key's list of creators. It exceeds the number of keys that can exist at once
+	// in one chain of keys that created each other.
 	maxCreators = 2*directory.MaxKeys + 2
 )
 
-// regionSubjects are those for which a key of an organization cannot have a right.
+// regionSubjects lists the permission subjects that an organization's API key cannot have.
 var regionSubjects = []string{"region", "backups", "nodes", "applications"}
 
-// createOrganizationKey makes a key that acts as an owner of the organization, as far as its rights go. It is given here and never again.
-// Errors: KindInvalid with the field, KindForbidden for rights that the caller lacks, KindNotFound, KindTooLarge when there are too many.
+// createOrganizationKey creates an API key that acts as an owner of the organization, limited to the key's permissions.
+// The secret is returned only once. The error is KindForbidden if the caller lacks one of the requested permissions,
+// and KindTooLarge if there are too many keys.
 func (s *Service) createOrganizationKey(ctx context.Context, call api.Call, in api.NewKey) (api.CreatedKey, error) {
 	return s.createKey(ctx, call, api.NewRegionKey{NewKey: in})
 }
 
-// createKey makes a key that acts as the operator, as far as its rights and organizations go. Errors as of createOrganizationKey.
+// createKey creates an API key that acts as the operator, limited to the key's permissions and organizations. It
+// returns the same errors as createOrganizationKey.
 func (s *Service) createKey(ctx context.Context, call api.Call, in api.NewRegionKey) (api.CreatedKey, error) {
 	key := &directory.Key{Kind: directory.KeyAPI, KeyFields: directory.KeyFields{
 		Name: in.Name, Rights: in.Rights, Organizations: convertIDs[directory.OrganizationID](in.Organizations), Attributes: in.Attributes,
@@ -55,8 +58,9 @@ func (s *Service) createKey(ctx context.Context, call api.Call, in api.NewRegion
 	return api.CreatedKey{Key: s.toAPIKey(view, key), Secret: api.Secret(secret)}, nil
 }
 
-// mintKey completes a key, puts it into the ledger, and returns the view that it was checked against and the secret. It can do nothing
-// that its maker may not, and what a key makes expires with it at the latest.
+// mintKey fills in the remaining fields of key and stores it in the ledger. It returns the view against which the key
+// was validated, and the secret. The new key cannot have permissions that the caller lacks. If the caller is itself a
+// key, the new key cannot outlive it.
 func (s *Service) mintKey(ctx context.Context, call api.Call, key *directory.Key, expires *time.Time, lifetime time.Duration) (*state.View, string, error) {
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
@@ -69,7 +73,7 @@ func (s *Service) mintKey(ctx context.Context, call api.Call, key *directory.Key
 	}
 	creator, byKey := view.KeyOfActor(directory.OrganizationID(call.Organization), call.Actor)
 	if !byKey && strings.HasPrefix(call.Actor, directory.ActorKeyPrefix) {
-		return nil, "", invalidKeyError() // It was revoked after the request was authenticated.
+		return nil, "", invalidKeyError() // The caller's key was revoked after the request was authenticated.
 	}
 	if view.Level() >= command.TenthLevel {
 		key.SeparateOwners, key.Creators = true, append(inheritedCreators(view, creator), call.Actor)
@@ -111,8 +115,9 @@ func (s *Service) mintKey(ctx context.Context, call api.Call, key *directory.Key
 	return view, plaintext, err
 }
 
-// inheritedCreators returns the creators of a key for the keys that it creates; maker may be nil. Keys that replace themselves form a long
-// line, from which the oldest revoked key is dropped.
+// inheritedCreators returns the list of creators that a new key inherits from creator, which may be nil. Keys that
+// repeatedly replace themselves form a long chain, so the oldest revoked key is dropped when the list reaches
+// maxCreators.
 func inheritedCreators(view *state.View, creator *directory.Key) []string {
 	if creator == nil {
 		return nil
@@ -126,7 +131,8 @@ func inheritedCreators(view *state.View, creator *directory.Key) []string {
 	return creators
 }
 
-// createConsoleLink makes a link that opens the console in the operator's browser, once. Errors: KindForbidden for a key.
+// createConsoleLink creates a single-use link that opens the console in the operator's browser. The error is
+// KindForbidden if the caller is an API key.
 func (s *Service) createConsoleLink(ctx context.Context, call api.Call, _ api.None) (api.ConsoleLink, error) {
 	if len(call.Rights) > 0 {
 		return api.ConsoleLink{}, directory.Errorf(directory.KindForbidden, "", "only the operator may open the console, and no key")
@@ -139,13 +145,13 @@ func (s *Service) createConsoleLink(ctx context.Context, call api.Call, _ api.No
 	return api.ConsoleLink{ID: string(key.ID), URL: s.linkURL(secret), Expires: key.Expires.UTC()}, nil
 }
 
-// listKeys returns an organization's keys, or those of the region, oldest first. Errors: KindNotFound.
+// listKeys returns the keys of an organization or of the region, oldest first.
 func (s *Service) listKeys(ctx context.Context, call api.Call, _ api.None) (api.Keys, error) {
 	view, keys, err := s.activeKeys(ctx, call, func(k *directory.Key) bool { return k.Kind != directory.KeySetupLink })
 	return api.Keys{Keys: collections.Map(keys, func(k *directory.Key) api.Key { return s.toAPIKey(view, k) })}, err
 }
 
-// activeKeys lists some of the keys that are good now.
+// activeKeys returns the unexpired keys for which match returns true, oldest first.
 func (s *Service) activeKeys(ctx context.Context, call api.Call, match func(*directory.Key) bool) (*state.View, []*directory.Key, error) {
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
@@ -177,7 +183,7 @@ func (s *Service) toAPIKey(view *state.View, k *directory.Key) api.Key {
 	return out
 }
 
-// creatorLostAccess reports whether the owner, or the key, that made a key could not make it any more.
+// creatorLostAccess reports whether the owner or API key that created k would no longer be able to create it.
 func (s *Service) creatorLostAccess(view *state.View, k *directory.Key) bool {
 	now := directory.Time(s.deps.Now().UnixMicro())
 	if strings.HasPrefix(k.Actor, directory.ActorKeyPrefix) {
@@ -196,7 +202,7 @@ func (s *Service) creatorLostAccess(view *state.View, k *directory.Key) bool {
 	return !ok || !user.Active || userAuthority(o, user, now) < api.Owner
 }
 
-// convertIDs returns ids as another kind of text.
+// convertIDs converts a slice of IDs to another string type.
 func convertIDs[To, From ~string](ids []From) []To {
 	return collections.Map(ids, func(id From) To { return To(id) })
 }

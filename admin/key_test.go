@@ -11,7 +11,7 @@ import (
 	"domicile/internal/api"
 )
 
-// Keys and links are there after a restore as they were, and uses are noted by the id.
+// Keys and setup links are unchanged after restoring a snapshot, and key usage is recorded by key ID.
 func TestKeys_surviveSnapshot(t *testing.T) {
 	h := newHarness(t)
 	id := apitest.Run(t, h, api.Do.CreateOrganization, apitest.AsOperator(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{Name: "Acme"}}).ID
@@ -40,7 +40,7 @@ func TestKeys_surviveSnapshot(t *testing.T) {
 	}
 }
 
-// What an owner made is marked once the owner is none any more.
+// A key is flagged once the user who created it is no longer an owner.
 func TestKeys_flaggedWhenCreatorLosesAccess(t *testing.T) {
 	h := newHarness(t)
 	id := apitest.Run(t, h, api.Do.CreateOrganization, apitest.AsOperator(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{
@@ -69,7 +69,8 @@ func TestKeys_flaggedWhenCreatorLosesAccess(t *testing.T) {
 	}
 }
 
-// What a key makes ends with it, and may be told to end sooner, not later.
+// A key that another key creates expires together with its creator by default. It can be set to expire sooner, but not
+// later.
 func TestKeys_cannotOutliveCreator(t *testing.T) {
 	h := newHarness(t)
 	now := h.Ledger.Now()

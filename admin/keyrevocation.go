@@ -14,11 +14,15 @@ import (
 	"domicile/internal/collections"
 )
 
-// maxCascadeRounds limits how often a cascade looks again for keys that were created while it ran.
+// maxCascadeRounds limits how many times a cascading revocation rescans for keys that were created while it was
+// running.
 const maxCascadeRounds = 10
 
-// revokeKey removes a key of any kind; every node refuses it, and the browsers that it opened, as soon as it has applied the command.
-// Errors: KindNotFound; with Cascade only if the key has no descendants either, so that a cascade that failed halfway can be repeated.
+// revokeKey revokes a key of any kind. Each node rejects the key, and the browser sessions opened with it, as soon as
+// it has applied the command.
+//
+// If the key does not exist, the error is KindNotFound. With Cascade, that error is returned only if the key has no
+// descendants either, so that a cascade that failed halfway can be retried.
 func (s *Service) revokeKey(ctx context.Context, call api.Call, in api.KeyRevocation) (api.None, error) {
 	_, err := s.Propose(ctx, call, &command.DeleteKey{ID: directory.KeyID(call.ID)})
 	if in.Cascade && directory.KindOf(err) == directory.KindNotFound {
@@ -30,8 +34,8 @@ func (s *Service) revokeKey(ctx context.Context, call api.Call, in api.KeyRevoca
 	return api.None{}, s.revokeDescendants(ctx, call)
 }
 
-// revokeDescendants revokes what descends from the key at.ID, creators last. A key that cannot be revoked, as in a frozen
-// organization, does not stop the others.
+// revokeDescendants revokes all descendants of the key that the call names, each before its creator. If a key cannot be
+// revoked, for example because its organization is frozen, the remaining keys are still revoked.
 func (s *Service) revokeDescendants(ctx context.Context, call api.Call) error {
 	ancestors := map[string]bool{directory.ActorKeyPrefix + call.ID: true}
 	for range maxCascadeRounds {
@@ -50,7 +54,8 @@ func (s *Service) revokeDescendants(ctx context.Context, call api.Call) error {
 			switch {
 			case err == nil || directory.KindOf(err) == directory.KindNotFound:
 			case len(key.Creators) == 0:
-				// Below level 10 only its creator links a key to the others, so the creator stays until the request is repeated.
+				// A key created below level 10 is linked to its ancestors only through its direct creator. Stop here,
+				// so that the creator still exists when the request is retried.
 				return err
 			default:
 				firstErr = cmp.Or(firstErr, err)
@@ -63,7 +68,8 @@ func (s *Service) revokeDescendants(ctx context.Context, call api.Call) error {
 	return directory.Unavailable(time.Second, nil, "keys are still being created; repeat the request")
 }
 
-// listKeyDescendants returns the keys and links that a key created, directly or not. Errors: KindNotFound if there is neither.
+// listKeyDescendants returns the keys and links that a key created, directly or indirectly. The error is KindNotFound
+// if neither the key nor any descendant exists.
 func (s *Service) listKeyDescendants(ctx context.Context, call api.Call, _ api.None) (api.KeyDescendants, error) {
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err == nil && call.Organization != "" {
@@ -89,7 +95,8 @@ func (s *Service) listKeyDescendants(ctx context.Context, call api.Call, _ api.N
 	})}, nil
 }
 
-// existsAnywhere tells a key that was asked for in the wrong place from one that is revoked.
+// existsAnywhere reports whether a key exists in the region or in any organization. It distinguishes a key that was
+// requested in the wrong scope from a revoked one.
 func existsAnywhere(view *state.View, id string) bool {
 	for key := range view.AllKeys() {
 		if string(key.ID) == id {
@@ -99,8 +106,9 @@ func existsAnywhere(view *state.View, id string) bool {
 	return false
 }
 
-// findDescendants returns the valid keys that descend from one of the actors, each after its creator. A request about an organization finds
-// only its keys. Those of an organization that has moved away are left out: here they only lead to its new address.
+// findDescendants returns the unexpired keys that descend from one of the ancestors, each after its creator. A call for
+// an organization finds only that organization's keys. Keys of an organization that has moved to another region are
+// omitted, because all they can do here is point to the new address.
 func (s *Service) findDescendants(view *state.View, call api.Call, ancestors map[string]bool) []*directory.Key {
 	candidates := view.AllKeys()
 	if call.Organization != "" {

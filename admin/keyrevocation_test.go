@@ -11,7 +11,8 @@ import (
 	"domicile/internal/api"
 )
 
-// keyChain is a key of the region that created a key of an organization, which created another one, which created a setup link.
+// keyChain is a test fixture with a chain of keys: a region key created an organization key, which created another
+// organization key, which created a setup link.
 type keyChain struct {
 	*harness
 	org                      string
@@ -36,7 +37,7 @@ func (f *keyChain) callAs(t *testing.T, key api.CreatedKey) api.Call {
 	return api.Call{Caller: f.authenticateKey(t, key), Organization: f.org}
 }
 
-// wantOnlyUnrelated checks that the whole family is revoked.
+// wantOnlyUnrelated checks that the whole chain is revoked and only the unrelated key remains.
 func (f *keyChain) wantOnlyUnrelated(t *testing.T) {
 	t.Helper()
 	var names []string
@@ -72,7 +73,7 @@ func TestRevokeKey_cascadeReachesPastRevokedKeys(t *testing.T) {
 		f.Ledger.MustApply("", &command.RaiseLevel{Level: command.MaxLevel})
 		apitest.Run(t, f.harness, api.Do.RevokeOrganizationKey, apitest.AsOperator(f.org, f.child.ID))
 		apitest.Run(t, f.harness, api.Do.RevokeKey, apitest.AsOperator("", f.first.ID))
-		f.authenticateKey(t, f.grandchild) // Without the option it keeps working.
+		f.authenticateKey(t, f.grandchild) // Without cascade, the grandchild keeps working.
 		f.reloadFromSnapshot(t)
 		apitest.Run(t, f.harness, api.Do.RevokeKey, apitest.AsOperator("", f.first.ID), cascade)
 		f.wantOnlyUnrelated(t)

@@ -10,7 +10,8 @@ import (
 	"domicile/internal/api"
 )
 
-// What the identity provider made is its own while SCIM is on. Once that is off, people may rename and delete it.
+// Only the identity provider can change provisioned users and groups while SCIM is on. Once SCIM is off, they can be
+// renamed and deleted manually.
 func TestProvisionedResources_editableOnlyWhenSCIMIsOff(t *testing.T) {
 	h := newHarness(t)
 	org := apitest.Run(t, h, api.Do.CreateOrganization, apitest.AsOperator(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{Name: "Acme", SCIM: "active"}}).ID

@@ -13,8 +13,8 @@ import (
 	"domicile/internal/collections"
 )
 
-// convertUsers hands users over to the organization's IdP or takes them from it, all or none. Errors: KindInvalid when one is
-// unknown or the root user, KindTooLarge over directory.MaxConvert, KindNotFound without the organization.
+// convertUsers atomically transfers the management of users to or from the organization's IdP. The error is KindInvalid
+// if a user is unknown or is the root user, and KindTooLarge for more than directory.MaxConvert users.
 func (s *Service) convertUsers(ctx context.Context, call api.Call, in api.UserConversion) (api.UserConversionResult, error) {
 	if len(in.IDs) == 0 {
 		return api.UserConversionResult{}, directory.Errorf(directory.KindInvalid, "ids", "select at least one person")
@@ -35,12 +35,13 @@ func (s *Service) convertUsers(ctx context.Context, call api.Call, in api.UserCo
 	return api.UserConversionResult{Converted: len(converted)}, err
 }
 
-// maxRenamesListed bounds the lists of a plan of new names; its counts are whole.
+// maxRenamesListed limits the length of the lists in a rename plan. The plan's counts are not capped.
 const maxRenamesListed = 1000
 
-// renameUsers calls every user but the root user by the primary e-mail address, all or none, and returns what was planned the
-// moment before; a dry run writes nothing, and lists collisions instead of failing. Errors: KindConflict when names collide, KindForbidden
-// for an owner, KindNotFound.
+// renameUsers atomically sets the userName of every user except the root user to the user's primary email address. It
+// returns the plan that was computed just before the change. The error is KindConflict if names collide, and
+// KindForbidden if the caller may not rename an affected owner. A dry run writes nothing and lists the collisions
+// instead of failing.
 func (s *Service) renameUsers(ctx context.Context, call api.Call, in api.UserRenaming) (api.UserRenamingResult, error) {
 	view, o, err := s.Read(ctx, call)
 	if err != nil {
@@ -64,7 +65,7 @@ func (s *Service) renameUsers(ctx context.Context, call api.Call, in api.UserRen
 	return plan, err
 }
 
-// listDeletedUsers returns a page of users that may be restored, the last deleted first. Errors: KindInvalid, KindNotFound.
+// listDeletedUsers returns a page of the deleted users that can still be restored, most recently deleted first.
 func (s *Service) listDeletedUsers(ctx context.Context, call api.Call, in api.Paging) (api.DeletedUsers, error) {
 	size, after, err := paging.Parse(in)
 	if err != nil {
@@ -91,8 +92,8 @@ func toAPIDeletedUser(call api.Call, o *state.Organization, u *directory.Deleted
 	return out
 }
 
-// restoreUser brings a deleted user back as it was, with its memberships in groups that are still there. Errors:
-// KindNotFound, KindConflict when the userName is somebody else's by now.
+// restoreUser restores a deleted user, including the user's memberships in groups that still exist. The error is
+// KindConflict if another user has taken the userName.
 func (s *Service) restoreUser(ctx context.Context, call api.Call, _ api.None) (api.UserWithGroups, error) {
 	if _, err := s.ProposeWithSyncNote(ctx, call, directory.SyncRestore, &command.RestoreUser{ID: directory.ResourceID(call.ID)}); err != nil {
 		return api.UserWithGroups{}, err
@@ -100,7 +101,7 @@ func (s *Service) restoreUser(ctx context.Context, call api.Call, _ api.None) (a
 	return s.getUser(ctx, call, api.None{})
 }
 
-// eraseUser removes a deleted user for good. Errors: KindNotFound.
+// eraseUser permanently removes a deleted user.
 func (s *Service) eraseUser(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
 	_, err := s.ProposeWithSyncNote(ctx, call, directory.SyncErase, &command.EraseUser{ID: directory.ResourceID(call.ID)})
 	return api.None{}, err

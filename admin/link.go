@@ -16,7 +16,7 @@ import (
 	"domicile/internal/collections"
 )
 
-// listLinks returns a page of an organization's links, by connection and subject. Errors: KindInvalid, KindNotFound.
+// listLinks returns a page of an organization's linked accounts, sorted by connection and subject.
 func (s *Service) listLinks(ctx context.Context, call api.Call, in api.Paging) (api.Links, error) {
 	size, after, err := paging.Parse(in)
 	if err != nil {
@@ -47,7 +47,7 @@ func toAPILink(o *state.Organization, l *directory.Link) api.Link {
 	return out
 }
 
-// listUserLinks returns the links of one user, oldest first. Errors: KindNotFound.
+// listUserLinks returns a user's linked accounts, oldest first.
 func (s *Service) listUserLinks(ctx context.Context, call api.Call, _ api.None) (api.Links, error) {
 	o, links, err := s.findUserLinks(ctx, call)
 	if err != nil {
@@ -68,8 +68,8 @@ func (s *Service) findUserLinks(ctx context.Context, call api.Call) (*state.Orga
 	return o, slices.SortedStableFunc(o.LinksOf(user), func(a, b *directory.Link) int { return cmp.Compare(a.Created, b.Created) }), nil
 }
 
-// deleteLink unlinks an identity from a user and ends the user's sessions that came through its connection. At the next
-// sign-in the identity is linked again, by the same rules as the first time. Errors: KindNotFound.
+// deleteLink unlinks an identity from a user and ends the sessions that the user opened through its connection. At the
+// next sign-in, the identity is linked again by the same rules as the first time.
 func (s *Service) deleteLink(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
 	_, links, err := s.findUserLinks(ctx, call)
 	if err != nil {
@@ -82,15 +82,15 @@ func (s *Service) deleteLink(ctx context.Context, call api.Call, _ api.None) (ap
 	return api.None{}, s.unlink(ctx, call, links[i])
 }
 
-// deleteLinks unties all identities from a user, as deleteLink does: then the person's next identity may take their place, where it
-// has the user's name or address. Errors: KindNotFound.
+// deleteLinks is like deleteLink, but unlinks all of a user's identities. A new identity with the user's name or email
+// address can then be linked instead.
 func (s *Service) deleteLinks(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
 	_, links, err := s.findUserLinks(ctx, call)
 	if err != nil {
 		return api.None{}, err
 	}
 	for _, link := range links {
-		if err := s.unlink(ctx, call, link); err != nil && directory.KindOf(err) != directory.KindNotFound { // somebody was faster
+		if err := s.unlink(ctx, call, link); err != nil && directory.KindOf(err) != directory.KindNotFound { // ignore links that were deleted concurrently
 			return api.None{}, err
 		}
 	}
@@ -106,7 +106,7 @@ func linkParts(l *directory.Link) []string {
 	return []string{string(l.Connection), l.Issuer, l.Subject}
 }
 
-// linkID names a link in an address, where what identifies it does not fit: a subject may be any text.
+// linkID returns the ID of a link for use in URLs. It is a hash, because the subject can be an arbitrary string.
 func linkID(l *directory.Link) string {
 	sum := sha256.Sum256([]byte(strings.Join(linkParts(l), "\x00")))
 	return hex.EncodeToString(sum[:16])

@@ -13,7 +13,7 @@ import (
 	"domicile/internal/api"
 )
 
-// auditEvents returns what the audit log has for a query, newest first.
+// auditEvents returns the event names of the audit rows that match a query, newest first.
 func (h *harness) auditEvents(t *testing.T, org string, q api.AuditQuery) (events []string) {
 	t.Helper()
 	for _, row := range apitest.Run(t, h, api.Do.ListAudit, apitest.AsOperator(org), q).Rows {
@@ -22,7 +22,8 @@ func (h *harness) auditEvents(t *testing.T, org string, q api.AuditQuery) (event
 	return events
 }
 
-// Who did what to whom is found by day, by any name of a person, and by what happened; also people who are gone, or were never let in.
+// Logs can be searched by date, by event, and by any name of a user, including users who were deleted or never allowed
+// to sign in.
 func TestLogs_searchByUserDateAndEvent(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
@@ -70,7 +71,8 @@ func TestLogs_searchByUserDateAndEvent(t *testing.T) {
 	}
 }
 
-// What was searched is a file in which every text is a text for a spreadsheet, and the same text again for a program.
+// The CSV export contains all matching rows. Spreadsheets treat every string in it as plain text, and programs can
+// recover the original string.
 func TestSaveSyncLog_writesSpreadsheetSafeCSV(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")

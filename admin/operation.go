@@ -6,8 +6,8 @@ import (
 	"domicile/internal/api"
 )
 
-// Authorize implements api.Runner. Every caller's permission is checked here, whether it is the API, a page or a background job. Errors:
-// KindForbidden, and KindNotFound for organizations that are not the caller's.
+// Authorize implements api.Runner. It checks the permissions of every caller, including API requests, console pages and
+// background jobs. The error is KindForbidden, or KindNotFound if the caller has no access to the organization.
 func (s *Service) Authorize(operation api.Spec, call api.Call) (api.Handler, error) {
 	if err := Allow(call, operation.Permission); err != nil {
 		return api.Handler{}, err
@@ -15,11 +15,11 @@ func (s *Service) Authorize(operation api.Spec, call api.Call) (api.Handler, err
 	return s.operations[operation.ID], nil
 }
 
-// Allow refuses callers that may not do what has this need. Operations ask it themselves; somebody who has a request to read first may
-// ask it before.
+// Allow returns an error if the caller lacks the required authority or permission. Every operation is checked
+// automatically, but handlers may call Allow earlier, before they read a large request body.
 func Allow(call api.Call, need api.Permission) error {
 	region := call.Organization == ""
-	listsOrganizations := region && need.Scope == "organizations:read" // and leaves out what a key is not for
+	listsOrganizations := region && need.Scope == "organizations:read" // the list omits organizations that the key cannot access
 	switch {
 	case region && call.Caller.Organization != "":
 		return operatorOnlyError()

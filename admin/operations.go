@@ -7,7 +7,8 @@ import (
 	"domicile/internal/api"
 )
 
-// Operations lists those of the API that the console and its parts run, each with its method.
+// Operations returns the API operations of this package and of its access, connection, event and webhook services, each
+// bound to its method.
 func (s *Service) Operations() []api.Handler {
 	do := api.Do
 	return slices.Concat(s.access.Operations(), s.connections.Operations(), s.Events.Operations(), s.Webhooks.Operations(), []api.Handler{

@@ -11,7 +11,8 @@ import (
 	"domicile/internal/api"
 )
 
-// operationsByAuthority says a second time who may do what, so that nothing is opened to more people by a slip in one place.
+// operationsByAuthority lists the operations by the minimum authority that they require. It deliberately duplicates the
+// operation table, so that a mistake in one place cannot widen access.
 var operationsByAuthority = map[api.Authority]string{
 	api.Operator: `lookUpDomain listRegionEvents createRegionWebhook listRegionWebhooks getRegionWebhook updateRegionWebhook deleteRegionWebhook
 		rotateRegionWebhookSecret finishRegionWebhookRotation replayRegionWebhook testRegionWebhook listRoles getRole getSettings putSettings
@@ -41,10 +42,10 @@ var operationsByAuthority = map[api.Authority]string{
 		listDomains getDomain deleteDomain verifyDomain`,
 }
 
-// Every operation refuses callers that are less than it wants, and those of another organization.
+// Every operation rejects callers with insufficient authority and callers from another organization.
 func TestOperations(t *testing.T) {
 	h := newHarness(t)
-	const mine, theirs = "mine", "theirs" // nothing is looked up for those who may not ask
+	const mine, theirs = "mine", "theirs" // need not exist, because authorization comes before any lookup
 	listed := 0
 	for _, o := range protectedOperations() {
 		t.Run(o.ID, func(t *testing.T) {
@@ -72,7 +73,7 @@ func TestOperations(t *testing.T) {
 	}
 }
 
-// protectedOperations lists the operations but for those that people run about themselves.
+// protectedOperations returns all operations except the self-service ones, which require no permission.
 func protectedOperations() []api.Spec {
 	return slices.DeleteFunc(slices.Clone(api.Specs()), func(o api.Spec) bool { return o.Scope == "" })
 }

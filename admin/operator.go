@@ -12,26 +12,28 @@ import (
 	"domicile/internal/collections"
 )
 
-// Operator is what the operator's commands and screens ask of the cluster. cluster.Node satisfies it; cmd hands it over.
-// Errors are *directory.Error where the caller can do something about them.
+// Operator provides the cluster management that the operator's commands and pages need. cluster.Node implements it.
+// Errors that the caller can act on have the type *directory.Error.
 type Operator interface {
 	residency.Nodes
-	// HandOver makes another voter the leader, whichever node leads: a certain one, by id or by node name, or any for "".
+	// HandOver transfers leadership to the voter with the given ID or node name, or to any other voter if to is empty.
+	// It can be called on any node.
 	HandOver(ctx context.Context, to string) error
-	// Remove takes a member, by id or by node name, out of the region; the actor is who wants it.
+	// Remove removes the node with the given ID or name from the region on behalf of actor.
 	Remove(ctx context.Context, id, actor string) error
-	// Keep decides for the data of one member, by id or by node name, when nodes differ and no version has a majority.
+	// Keep chooses the data of the node with the given ID or name when the nodes have diverged and no version has a
+	// majority.
 	Keep(ctx context.Context, id, actor string) error
-	// Backup writes an encrypted copy of the ledger, as the view shows it.
+	// Backup writes an encrypted copy of view to w.
 	Backup(w io.Writer, view *state.View) error
 }
 
-// listMembers returns the nodes of the region as this node knows them and finds them, also while there is no leader.
+// listMembers returns the region's nodes and their state as seen from this node. It works even if there is no leader.
 func (s *Service) listMembers(ctx context.Context, _ api.Call, _ api.None) (api.Members, error) {
 	out := api.Members{Members: collections.Map(s.deps.Operator.Survey(ctx), toAPIMember)}
 	view, err := s.deps.Viewer.View(ctx, state.Local())
 	if err != nil {
-		return out, nil //nolint:nilerr // who looks for the fault needs the nodes most
+		return out, nil // the list of nodes is needed most when the cluster is unhealthy
 	}
 	for node := range view.KnownNodes() {
 		if node.Removed != 0 {
@@ -41,14 +43,14 @@ func (s *Service) listMembers(ctx context.Context, _ api.Call, _ api.None) (api.
 	return out, nil
 }
 
-// allowMember lets a node join again that was removed. The error is KindNotFound where none of this name was.
+// allowMember allows a removed node to rejoin. The error is KindNotFound if no node with this name was removed.
 func (s *Service) allowMember(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
 	_, err := s.Propose(ctx, call, &command.AllowNode{Name: call.ID})
 	return api.None{}, err
 }
 
-// removeMember takes a node out of the region, by its id or its node name, until allowMember. The error is KindNotFound, or
-// KindConflict where those that remain could not go on.
+// removeMember removes a node, identified by ID or name, from the region. The node cannot rejoin until allowMember is
+// called. The error is KindConflict if the remaining nodes could not keep the cluster running.
 func (s *Service) removeMember(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
 	return api.None{}, s.deps.Operator.Remove(ctx, call.ID, call.Caller.Actor)
 }
@@ -57,8 +59,8 @@ func (s *Service) keepMember(ctx context.Context, call api.Call, _ api.None) (ap
 	return api.None{}, s.deps.Operator.Keep(ctx, call.ID, call.Caller.Actor)
 }
 
-// transferLeader makes another node the leader: a certain one, by its id or its node name, or any. The error is KindNotFound, or
-// KindConflict where no such node may lead.
+// transferLeader transfers leadership to the node with the given ID or name, or to any other node if none is given. The
+// error is KindNotFound for an unknown node, and KindConflict if no such node is eligible to lead.
 func (s *Service) transferLeader(ctx context.Context, _ api.Call, in api.LeaderTransfer) (api.None, error) {
 	if in.To == nil {
 		return api.None{}, s.deps.Operator.HandOver(ctx, "")

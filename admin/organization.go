@@ -26,7 +26,7 @@ const (
 	tokenModeSingle = "single"
 )
 
-// scimBase returns an organization's SCIM base URL, which is there while SCIM is active.
+// scimBase returns an organization's SCIM base URL, or "" if SCIM is not active.
 func (s *Service) scimBase(org *directory.Organization) string {
 	if org.SCIM != directory.SCIMActive {
 		return ""
@@ -34,7 +34,7 @@ func (s *Service) scimBase(org *directory.Organization) string {
 	return s.deps.Region.SCIMBase(org.ID)
 }
 
-// toAPIOrganization returns an organization with the addresses that its people need.
+// toAPIOrganization converts an organization to its API form, including its sign-in and SCIM URLs.
 func (s *Service) toAPIOrganization(org *directory.Organization) api.Organization {
 	out := api.Organization{
 		ID: string(org.ID), Slug: org.Slug, OrganizationFields: toAPIOrganizationFields(org), SCIMBase: s.scimBase(org), SCIMNote: org.SCIMNote,
@@ -61,7 +61,8 @@ func toAPIOrganizationFields(org *directory.Organization) api.OrganizationFields
 	return fields
 }
 
-// setOrganizationFields gives an organization the chosen fields; the slices of the record that it came from are never written.
+// setOrganizationFields copies the requested fields to org. It replaces slices instead of modifying them, because org
+// may share them with a stored record.
 func setOrganizationFields(org *directory.Organization, in *api.OrganizationFields) (err error) {
 	copyMatchingFields(&org.OrganizationFields, in)
 	org.Name, org.Domains = strings.TrimSpace(in.Name), collections.Map(in.Domains, input.FoldDomain)
@@ -85,7 +86,8 @@ func setOrganizationFields(org *directory.Organization, in *api.OrganizationFiel
 	return err
 }
 
-// copyMatchingFields copies the fields that have the same name and type in two structs. Only the others need a line each way.
+// copyMatchingFields copies the fields that have the same name and type in both structs. The caller must convert the
+// other fields.
 func copyMatchingFields[To, From any](to *To, from *From) {
 	for field, value := range reflect.ValueOf(from).Elem().Fields() {
 		if dst := reflect.ValueOf(to).Elem().FieldByName(field.Name); dst.CanSet() && dst.Type() == field.Type {
@@ -94,16 +96,16 @@ func copyMatchingFields[To, From any](to *To, from *From) {
 	}
 }
 
-// toSeconds returns a span of ledger time as the API counts it; microseconds returns one of the API as the ledger does.
+// toSeconds converts a ledger duration, in microseconds, to the seconds that the API uses. fromSeconds is its inverse.
 func toSeconds(t directory.Time) int64 { return int64(t) / int64(time.Second/time.Microsecond) }
 
 func fromSeconds(seconds int64) directory.Time {
 	return directory.Time(seconds * int64(time.Second/time.Microsecond))
 }
 
-// createOrganization makes an organization. Somebody who makes it may say that SCIM is active from the beginning. Errors:
-// KindInvalid with the field, KindForbidden for what the plan does not include, KindConflict when the slug or a domain
-// belongs to another organization of the region.
+// createOrganization creates an organization, optionally with SCIM already active. The error is KindForbidden if the
+// plan does not include a requested feature, and KindConflict if the slug or a domain belongs to another organization
+// in the region.
 func (s *Service) createOrganization(ctx context.Context, call api.Call, in api.NewOrganization) (api.Organization, error) {
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
@@ -132,7 +134,6 @@ func (s *Service) createOrganization(ctx context.Context, call api.Call, in api.
 	return s.toAPIOrganization(&org), nil
 }
 
-// getOrganization finds an organization. Errors: KindNotFound.
 func (s *Service) getOrganization(ctx context.Context, call api.Call, _ api.None) (api.Organization, error) {
 	o, err := s.Organization(ctx, call)
 	if err != nil {
@@ -143,7 +144,8 @@ func (s *Service) getOrganization(ctx context.Context, call api.Call, _ api.None
 	return out, nil
 }
 
-// listOrganizations returns a page of the organizations in which the caller acts, by id. Those made or deleted between two pages may be missing, never twice.
+// listOrganizations returns a page of the organizations that the caller can access, sorted by ID. An organization that
+// is created or deleted between two page requests may be skipped, but none is listed twice.
 func (s *Service) listOrganizations(ctx context.Context, call api.Call, in api.OrganizationQuery) (api.Organizations, error) {
 	size, after, err := paging.Parse(in.Paging)
 	if err != nil {
@@ -174,17 +176,19 @@ func (s *Service) listOrganizations(ctx context.Context, call api.Call, in api.O
 	return api.Organizations{NextPage: next, Organizations: collections.Map(page, s.toAPIOrganization)}, nil
 }
 
-// organizationMatches reports whether an organization has a folded text in its name, slug or a domain, or as its reference id.
+// organizationMatches reports whether query, which must be case-folded, is part of an organization's name, slug or
+// domains, or equals its reference ID.
 func organizationMatches(o *directory.Organization, query string) bool {
 	return query == "" || strings.Contains(directory.Fold(o.Name), query) || strings.Contains(o.Slug, query) || directory.Fold(o.ReferenceID) == query ||
 		slices.ContainsFunc(o.Domains, func(domain string) bool { return strings.Contains(domain, query) })
 }
 
-// organizationIDPattern is what seal.NewID makes.
+// organizationIDPattern matches the IDs that seal.NewID generates.
 var organizationIDPattern = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
 
-// updateOrganization changes the named fields; an owner may change some of them. Errors as for createOrganization, KindNotFound, and
-// KindConflict when SCIM cannot take the step: directory.ProvisioningState.May does not allow it, or sign-in is not live yet.
+// updateOrganization applies a patch to an organization. Owners can change only some of the fields. In addition to the
+// errors of createOrganization, it returns KindConflict if the SCIM state cannot change as requested, either because
+// directory.ProvisioningState.May forbids the transition or because single sign-on is not set up yet.
 func (s *Service) updateOrganization(ctx context.Context, call api.Call, in api.Patch[api.OrganizationChange]) (api.Organization, error) {
 	if err := checkOperatorOnlyFields(call.Authority, in.FieldNames()); err != nil {
 		return api.Organization{}, err
@@ -209,7 +213,7 @@ func (s *Service) updateOrganization(ctx context.Context, call api.Call, in api.
 		if err := validateWithheld(o, org.Withheld); err != nil {
 			return err
 		}
-		if slices.Contains(in.FieldNames(), "break_glass") { // those that are there may stay when their domain goes
+		if slices.Contains(in.FieldNames(), "break_glass") { // only when changed, so existing addresses can outlive their domain
 			if err := directory.ValidateBreakGlass(org.BreakGlass, org.Domains); err != nil {
 				return err
 			}
@@ -231,7 +235,8 @@ func (s *Service) updateOrganization(ctx context.Context, call api.Call, in api.
 	return s.toAPIOrganization(&org), nil
 }
 
-// checkOperatorOnlyFields refuses the names of fields that are for the operator.
+// checkOperatorOnlyFields returns an error if a caller other than the operator tries to change a field that owners
+// cannot change.
 func checkOperatorOnlyFields(authority api.Authority, names []string) error {
 	fields := api.FieldsOf(reflect.TypeFor[api.OrganizationFields](), nil)
 	for _, name := range names {
@@ -243,8 +248,9 @@ func checkOperatorOnlyFields(authority api.Authority, names []string) error {
 	return nil
 }
 
-// endSessionsOfRemovedAddresses ends the sessions of those who stood for the organization and do not any more: the root user's when it has
-// another address, and with them those of break-glass addresses that are gone, because they act as the root user.
+// endSessionsOfRemovedAddresses ends the root user's sessions whose email address is no longer authorized: local
+// sessions if the root address has changed, and break-glass sessions, which act as the root user, if their address was
+// removed.
 func (s *Service) endSessionsOfRemovedAddresses(ctx context.Context, call api.Call, o *state.Organization, next *directory.Organization) error {
 	root, ok := o.RootUser()
 	if !ok {
@@ -263,15 +269,15 @@ func (s *Service) endSessionsOfRemovedAddresses(ctx context.Context, call api.Ca
 	return nil
 }
 
-// deleteOrganization removes an organization and everything in it, after saving a copy. Errors: KindNotFound.
+// deleteOrganization saves a copy of an organization, and then deletes the organization and all its data.
 func (s *Service) deleteOrganization(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
 	return api.None{}, s.recovery.Delete(ctx, call)
 }
 
-// maxPrincipalLength bounds the name of a connection's principal, in bytes.
+// maxPrincipalLength is the maximum length of an organization's SCIM principal name, in bytes.
 const maxPrincipalLength = 100
 
-// maxEmailLength is the longest e-mail address, in bytes (RFC 5321 §4.5.3.1.3 less the angle brackets).
+// maxEmailLength is the maximum length of an email address, in bytes (RFC 5321 §4.5.3.1.3, without the angle brackets).
 const maxEmailLength = 254
 
 func validateOrganization(org *directory.Organization) error {
@@ -290,9 +296,9 @@ func validateOrganization(org *directory.Organization) error {
 	return org.Validate()
 }
 
-// stopRequiringSSO lets invited people of an organization sign in without its identity provider again. Errors: KindNotFound.
+// stopRequiringSSO allows an organization's invited users to sign in without its identity provider again.
 func (s *Service) stopRequiringSSO(ctx context.Context, call api.Call, _ api.None) (api.Organization, error) {
-	call.Authority = api.Owner // as which an emergency address does this one thing
+	call.Authority = api.Owner // a break-glass account acts as an owner for this one change
 	return s.patchOrganization(ctx, call, `{"sign_in":{"require_sso":false}}`)
 }
 
@@ -304,7 +310,8 @@ func (s *Service) patchOrganization(ctx context.Context, call api.Call, document
 	return s.updateOrganization(ctx, call, patch)
 }
 
-// patchOrganizationIn is patchOrganization on another ledger, such as the temporary copy that a preview uses.
+// patchOrganizationIn is like patchOrganization, but works on another ledger, such as the temporary copy that a preview
+// uses.
 func (s *Service) patchOrganizationIn(ctx context.Context, l ledger.Ledger, call api.Call, document string) (api.Organization, error) {
 	deps := s.deps
 	deps.Proposer, deps.Viewer = l.Proposer, l.Viewer

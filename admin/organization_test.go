@@ -108,7 +108,7 @@ func TestUpdateOrganization_preservesConcurrentChanges(t *testing.T) {
 	}
 }
 
-// Of its organization an owner changes what is the owner's to choose, and nothing beside it.
+// An owner can change the fields that are open to owners, and no others.
 func TestUpdateOrganization_restrictsOwnersToTheirFields(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")

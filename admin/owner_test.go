@@ -15,7 +15,7 @@ import (
 	"domicile/internal/api"
 )
 
-// newHarnessAtLevel is newHarness for a ledger of another level.
+// newHarnessAtLevel is like newHarness, but starts the ledger at the given level.
 func newHarnessAtLevel(t *testing.T, level uint64) *harness {
 	t.Helper()
 	h := newHarness(t)
@@ -24,7 +24,7 @@ func newHarnessAtLevel(t *testing.T, level uint64) *harness {
 	return h
 }
 
-// ownersFixture is an organization with owners of every kind. The id of each person is their name followed by "-id".
+// ownersFixture is an organization with every kind of owner. Each user's ID is the user's name followed by "-id".
 type ownersFixture struct {
 	*harness
 	t   *testing.T
@@ -53,7 +53,7 @@ func newOwnersFixture(t *testing.T, level uint64) *ownersFixture {
 		Roles: []directory.GroupRole{{Group: "board", Role: directory.RoleOwner}, {Group: "founders", Role: directory.RoleOwner}},
 	}}})
 	c.mustApply(&command.ReplaceUser{ID: "inactive-id", UserFields: command.UserFields{UserName: "inactive", UserNameKey: "inactive", Attributes: "{}"}})
-	// This one is a member, until a conversion makes the group count again.
+	// This user is an ordinary member until converting the user back to SCIM makes the group mapping apply again.
 	c.mustApply(&command.ConvertUsers{IDs: []directory.ResourceID{"dormant-id"}, To: directory.SourceInvited})
 	c.mustApply(&command.ChangeGrants{Drop: []command.Grant{{User: "dormant-id", Role: directory.RoleOwner}}})
 	for _, id := range []directory.ResourceID{"gone-id", "deleted-id", "deleted-mapped-id"} {
@@ -68,7 +68,7 @@ func (c *ownersFixture) mustApply(p command.Payload) {
 	c.Ledger.MustApply(directory.OrganizationID(c.org), p)
 }
 
-// newKeyCaller creates a key of the organization and returns its caller.
+// newKeyCaller creates an API key for the organization and returns its caller.
 func (c *ownersFixture) newKeyCaller(rights ...string) api.Caller {
 	c.t.Helper()
 	return c.authenticateKey(c.t, apitest.Run(c.t, c.harness, api.Do.CreateOrganizationKey, apitest.AsOperator(c.org), api.NewKey{Name: "Program", Rights: rights}))
@@ -83,7 +83,7 @@ func (h *harness) authenticateKey(t *testing.T, key api.CreatedKey) api.Caller {
 	return caller
 }
 
-// fingerprint describes the people, their access, and the logs.
+// fingerprint summarizes the users, their roles and the logs, so that a test can detect changes.
 func (c *ownersFixture) fingerprint() (lines []string) {
 	o := c.StoredOrganization(c.org)
 	for user := range o.AllUsers() {
@@ -191,7 +191,7 @@ func TestOwners_administratorsCanManageOtherUsers(t *testing.T) {
 			newRequest(api.Do.DeleteTeam, api.None{}, team),
 			newRequest(api.Do.DeleteGroup, api.None{}, "staff"),
 			newRequest(api.Do.RestoreUser, api.None{}, "gone-id"),
-			convertRequest("invited", "member-id", "invited-id"), // The owner has this source already.
+			convertRequest("invited", "member-id", "invited-id"), // The owner is already an invited user, so only the member changes.
 			newRequest(api.Do.GiveRole, api.RoleGiven{}, "member-id", "administrator"),
 			newRequest(api.Do.DeleteUser, api.UserDeletion{}, "member-id"),
 		} {

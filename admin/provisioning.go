@@ -9,8 +9,8 @@ import (
 	"domicile/internal/api"
 )
 
-// initProvisioning checks a new organization's plan and decides its SCIM state: its own, if that was asked for, else what the
-// settings say for those that ask for none, as far as the plan includes SCIM.
+// initProvisioning validates a new organization's plan and sets its initial SCIM state. If the request specified a
+// state, the plan must allow it. Otherwise, the region's default applies, provided that the plan includes SCIM.
 func initProvisioning(settings *directory.Settings, org *directory.Organization, specified bool) error {
 	if err := checkPlanExists(settings, org.Plan); err != nil {
 		return err
@@ -24,8 +24,9 @@ func initProvisioning(settings *directory.Settings, org *directory.Organization,
 	return nil
 }
 
-// validateProvisioningChange checks the step from the organization that is there to next. What stays as it is may stay, even where
-// plan or settings would not allow it any more: the services check plan and state at each request.
+// validateProvisioningChange validates a change of an organization's plan or SCIM state. Unchanged values are accepted
+// even if the plan or the settings no longer allow them, because the services check the plan and the state on every
+// request.
 func validateProvisioningChange(settings *directory.Settings, o *state.Organization, next *directory.Organization) error {
 	old := o.Record()
 	if next.Plan != old.Plan {
@@ -50,7 +51,8 @@ func validateProvisioningChange(settings *directory.Settings, o *state.Organizat
 	return nil
 }
 
-// organizationWithSCIM returns the data of an organization whose plan includes SCIM. Errors: KindNotFound, KindForbidden.
+// organizationWithSCIM returns the organization of a call. The error is KindForbidden if its plan does not include
+// SCIM.
 func (s *Service) organizationWithSCIM(ctx context.Context, call api.Call) (*state.Organization, error) {
 	view, o, err := s.Read(ctx, call)
 	if err != nil {
@@ -69,7 +71,8 @@ func checkPlanExists(settings *directory.Settings, plan string) error {
 	return directory.Errorf(directory.KindInvalid, "plan", "the region's settings have no plan %q", directory.Truncate(plan, 100))
 }
 
-// checkPlanAllowsSCIM refuses SCIM, on its way or active, to an organization whose plan does not include it.
+// checkPlanAllowsSCIM returns an error if SCIM is requested, approved or active although the organization's plan does
+// not include it.
 func checkPlanAllowsSCIM(settings *directory.Settings, org *directory.Organization) error {
 	if allowed := settings.Allows(org.Plan); org.SCIM != directory.SCIMOff && !allowed.SCIM {
 		return input.NotInPlan("scim", "SCIM", allowed.Name)

@@ -9,7 +9,8 @@ import (
 	"domicile/internal/api"
 )
 
-// getQuiet returns whether the region is quiet, by the view of this node, and what waits to be sent.
+// getQuiet reports whether the region is in quiet mode and what is waiting to be sent, according to this node's local
+// view.
 func (s *Service) getQuiet(ctx context.Context, _ api.Call, _ api.None) (api.Quiet, error) {
 	view, err := s.deps.Viewer.View(ctx, state.Local())
 	if err != nil {
@@ -31,7 +32,8 @@ func (s *Service) getQuiet(ctx context.Context, _ api.Call, _ api.None) (api.Qui
 	return out, nil
 }
 
-// endQuiet lets a restored region send. One that is not quiet stays as it is, and drops nothing.
+// endQuiet ends quiet mode, so that a restored region starts sending again. If the region is not in quiet mode, the
+// call has no effect and drops nothing.
 func (s *Service) endQuiet(ctx context.Context, call api.Call, in api.EndQuiet) (api.None, error) {
 	_, err := s.Propose(ctx, call, &command.EndQuiet{Drop: in.Drop})
 	return api.None{}, err

@@ -10,7 +10,8 @@ import (
 	"domicile/internal/api"
 )
 
-// A region that was restored says so and what waits, until an operator says that it is the real one.
+// A restored region reports that it is in quiet mode and what is waiting to be sent, until the operator ends quiet
+// mode.
 func TestQuiet(t *testing.T) {
 	h := newHarness(t)
 	h.PutSettings(t, api.Settings{})

@@ -11,7 +11,7 @@ import (
 	"domicile/internal/api"
 )
 
-// grantablePermissions are those that a key may be given, as the API says.
+// grantablePermissions returns the permissions that the API accepts for a key.
 func grantablePermissions(t *testing.T) []string {
 	t.Helper()
 	for _, field := range api.FieldsOf(reflect.TypeFor[api.NewKey](), nil) {
@@ -23,10 +23,11 @@ func grantablePermissions(t *testing.T) []string {
 	return nil
 }
 
-// Every right that an operation wants can be given, and every one that can be given opens something.
+// Every permission that an operation requires can be granted, and every grantable permission allows at least one
+// operation.
 func TestPermissions_matchOperations(t *testing.T) {
 	grantable := grantablePermissions(t)
-	used := map[string]bool{"owners:write": true} // It widens what other rights open.
+	used := map[string]bool{"owners:write": true} // It only extends what other permissions allow.
 	for _, o := range protectedOperations() {
 		subject, action, _ := strings.Cut(o.Scope, ":")
 		if !slices.Contains([]string{"read", "set-up", "write"}, action) || !slices.Contains(grantable, subject+":"+strings.Replace(action, "set-up", "write", 1)) {
@@ -43,7 +44,8 @@ func TestPermissions_matchOperations(t *testing.T) {
 	}
 }
 
-// guestWriteOperations says a second time what a guest may do who has every step, besides reading.
+// guestWriteOperations lists the operations, other than reads, that a guest can run with a setup link that includes
+// every step. It deliberately duplicates the operation table.
 var guestWriteOperations = []string{
 	"createConnectionRequest", "editConnectionRequest", "submitConnectionRequest", "claimDomain", "verifyDomain", "requestDirectorySync", "createScimToken",
 }
@@ -61,7 +63,7 @@ func TestPermissions_limitGuestsToSetup(t *testing.T) {
 	}
 }
 
-// A key can sign people out and nothing else; one that may change people still can.
+// The sessions:write permission allows signing users out and nothing else. The people:write permission includes it.
 func TestPermissions_sessionsWriteOnlyEndsSessions(t *testing.T) {
 	narrow := api.Caller{Authority: api.Operator, Rights: []string{"sessions:write"}}
 	wide := api.Caller{Authority: api.Operator, Rights: []string{"people:write"}}

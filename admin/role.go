@@ -18,12 +18,12 @@ func toAPIRole(r *directory.Role) api.Role {
 	return api.Role{ID: string(r.ID), RoleFields: api.RoleFields(r.RoleFields), Created: r.Created.UTC(), Modified: r.Modified.UTC()}
 }
 
-// createRole adds a role that applications know. Errors: KindInvalid with the field, KindConflict when it is there, KindTooLarge.
+// createRole creates a custom role for use by applications. The error is KindConflict if the role already exists.
 func (s *Service) createRole(ctx context.Context, call api.Call, in api.NewRole) (api.Role, error) {
 	return s.putRole(ctx, call, &directory.Role{ID: directory.RoleID(in.ID)}, &in.RoleFields)
 }
 
-// listRoles returns the region's roles, by id.
+// listRoles returns the region's roles, sorted by ID.
 func (s *Service) listRoles(ctx context.Context, _ api.Call, _ api.None) (api.Roles, error) {
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
@@ -32,7 +32,6 @@ func (s *Service) listRoles(ctx context.Context, _ api.Call, _ api.None) (api.Ro
 	return api.Roles{Roles: collections.Map(slices.Collect(view.Roles()), toAPIRole)}, nil
 }
 
-// getRole finds a role. Errors: KindNotFound.
 func (s *Service) getRole(ctx context.Context, call api.Call, _ api.None) (api.Role, error) {
 	role, err := s.findRole(ctx, call)
 	if err != nil {
@@ -53,7 +52,7 @@ func (s *Service) findRole(ctx context.Context, call api.Call) (*directory.Role,
 	return role, nil
 }
 
-// updateRole changes the named fields of a role. Errors: KindInvalid with the field, KindNotFound.
+// updateRole applies a patch to a role.
 func (s *Service) updateRole(ctx context.Context, call api.Call, in api.Patch[api.RoleFields]) (role api.Role, err error) {
 	err = ledger.RetryIfStale(func() error {
 		current, err := s.findRole(ctx, call)
@@ -70,7 +69,7 @@ func (s *Service) updateRole(ctx context.Context, call api.Call, in api.Patch[ap
 	return role, err
 }
 
-// putRole writes the chosen fields over the version that a role has.
+// putRole stores a role with the given fields if role.Version is still current.
 func (s *Service) putRole(ctx context.Context, call api.Call, role *directory.Role, in *api.RoleFields) (api.Role, error) {
 	next := *role
 	next.RoleFields = directory.RoleFields{Name: strings.TrimSpace(in.Name), Description: strings.TrimSpace(in.Description)}
@@ -82,7 +81,8 @@ func (s *Service) putRole(ctx context.Context, call api.Call, role *directory.Ro
 	return toAPIRole(&next), err
 }
 
-// deleteRole removes a role. Errors: KindNotFound, KindConflict while somebody has it or a group leads to it.
+// deleteRole deletes a role. The error is KindConflict if the role is still assigned to a user or used in a group
+// mapping.
 func (s *Service) deleteRole(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
 	_, err := s.Propose(ctx, call, &command.DeleteRole{ID: directory.RoleID(call.ID)})
 	return api.None{}, err

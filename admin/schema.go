@@ -14,22 +14,23 @@ import (
 	"domicile/scim/schema"
 )
 
-// toAPISchema returns an extension schema as the API has it: the document of RFC 7643 §7 with two members before it. It may be put
-// back as it is.
+// toAPISchema converts an extension schema to its API form: the document of RFC 7643 §7, preceded by the members
+// "resource" and "meta". The result can be passed to putSchema unchanged.
 func toAPISchema(s *directory.Schema) api.ExtensionSchema {
 	head, err := json.Marshal(struct {
 		Resource string         `json:"resource"`
 		Meta     api.SchemaMeta `json:"meta"`
 	}{s.Resource, api.SchemaMeta{Created: s.Created.UTC(), Modified: s.Modified.UTC()}})
 	if err != nil {
-		panic(err) // times and a word always marshal
+		panic(err) // marshaling a string and timestamps cannot fail
 	}
 	return api.ExtensionSchema{Resource: s.Resource, ID: s.URN, Document: append(append(head[:len(head)-1], ','), s.Document[1:]...)}
 }
 
-// putSchema makes or replaces an extension schema of an organization; its id must be that of the address. What is there may only be
-// widened, because values of it may be stored. Errors: KindInvalid with the place in the document, KindNotFound, KindTooLarge, and
-// KindConflict when stored values could lose their meaning or another schema stands in the way.
+// putSchema creates or replaces an organization's extension schema, whose ID must match the one in the URL. An existing
+// schema can only be widened, because values may already be stored for it. A KindInvalid error includes the path within
+// the document. The error is KindConflict if stored values could lose their meaning or the schema clashes with another
+// one.
 func (s *Service) putSchema(ctx context.Context, call api.Call, in api.ExtensionSchema) (api.PutSchema, error) {
 	parsed, err := schema.ParseExtension(in.Document)
 	if err != nil {
@@ -59,7 +60,8 @@ func (s *Service) putSchema(ctx context.Context, call api.Call, in api.Extension
 	return api.PutSchema{ExtensionSchema: toAPISchema(put), Created: isNew}, err
 }
 
-// checkSchemaCompatible checks a schema against the one that it replaces, which may be nil, and against its neighbours.
+// checkSchemaCompatible checks that next only widens old. If old is nil, it checks that next does not clash with the
+// organization's other schemas for the same resource type.
 func checkSchemaCompatible(o *state.Organization, old *directory.Schema, next *schema.Schema, resource string) error {
 	if old != nil {
 		previous, err := schema.ParseExtension([]byte(old.Document))
@@ -83,7 +85,8 @@ func checkSchemaCompatible(o *state.Organization, old *directory.Schema, next *s
 	return nil
 }
 
-// toAPISchemaError turns an error of scim/schema into a directory.Error; nil stays nil.
+// toAPISchemaError converts an error from scim/schema to a directory.Error of the given kind. It returns nil if err is
+// nil.
 func toAPISchemaError(kind directory.Kind, err error) error {
 	if err == nil {
 		return nil
@@ -94,7 +97,6 @@ func toAPISchemaError(kind directory.Kind, err error) error {
 	return &directory.Error{Kind: kind, Detail: "the schema cannot be read", Err: err}
 }
 
-// getSchema finds an extension schema. Errors: KindNotFound.
 func (s *Service) getSchema(_ context.Context, call api.Call, o *state.Organization, _ api.None) (api.ExtensionSchema, error) {
 	found, ok := o.Schema(call.ID)
 	if !ok {
@@ -103,12 +105,12 @@ func (s *Service) getSchema(_ context.Context, call api.Call, o *state.Organizat
 	return toAPISchema(found), nil
 }
 
-// listSchemas returns an organization's extension schemas, by URN. Errors: KindNotFound.
+// listSchemas returns an organization's extension schemas, sorted by URN.
 func (s *Service) listSchemas(_ context.Context, _ api.Call, o *state.Organization, _ api.None) (api.ExtensionSchemas, error) {
 	return api.ExtensionSchemas{Schemas: collections.Map(slices.Collect(o.Schemas()), toAPISchema)}, nil
 }
 
-// deleteSchema removes an extension schema that no user and no group holds values of. Errors: KindNotFound, KindConflict.
+// deleteSchema deletes an extension schema. The error is KindConflict if a user or group still has values for it.
 func (s *Service) deleteSchema(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
 	_, err := s.Propose(ctx, call, &command.DeleteSchema{URN: call.ID})
 	return api.None{}, err

@@ -74,7 +74,8 @@ func TestSchema(t *testing.T) {
 	apitest.WantRejected(t, h, api.Do.DeleteSchema, apitest.AsOperator(org, badge), directory.KindNotFound, "")
 }
 
-// What somebody else puts between our read and our write is only widened, also where nothing was there when we looked.
+// A schema that another caller stores between the read and the write can only be widened, even if no schema existed at
+// the time of the read.
 func TestPutSchema_preservesConcurrentChanges(t *testing.T) {
 	with := func(names ...string) api.ExtensionSchema {
 		attributes := numberAttribute

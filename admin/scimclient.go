@@ -14,7 +14,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// toAPISCIMClient returns everything but the secret, with the tokens that the client holds: access tokens first, oldest first.
+// toAPISCIMClient converts a client to its API form, which omits the secret. It lists the client's access tokens and
+// then its refresh tokens, each oldest first.
 func (s *Service) toAPISCIMClient(o *state.Organization, c *directory.SCIMClient) api.ScimClient {
 	tokens := slices.Collect(o.TokensOf(directory.TokenAccess, c.ID))
 	tokens = slices.AppendSeq(tokens, o.TokensOf(directory.TokenRefresh, c.ID))
@@ -24,9 +25,8 @@ func (s *Service) toAPISCIMClient(o *state.Organization, c *directory.SCIMClient
 	}
 }
 
-// createSCIMClient makes an OAuth 2.0 client for an organization's IdP. Its secret is given here and never again. Errors:
-// KindInvalid with the field, KindNotFound, KindForbidden when the plan does not include SCIM, KindTooLarge when there are
-// too many.
+// createSCIMClient creates an OAuth 2.0 client for an organization's IdP. The secret is returned only once. The error
+// is KindForbidden if the plan does not include SCIM, and KindTooLarge if there are too many clients.
 func (s *Service) createSCIMClient(ctx context.Context, call api.Call, in api.NewScimClient) (api.CreatedScimClient, error) {
 	client := &directory.SCIMClient{
 		ID: directory.SCIMClientID(s.deps.NewID()), Organization: directory.OrganizationID(call.Organization), Name: strings.TrimSpace(in.Name), RedirectURIs: in.RedirectURIs,
@@ -52,7 +52,6 @@ func (s *Service) createSCIMClient(ctx context.Context, call api.Call, in api.Ne
 	return api.CreatedScimClient{ScimClient: s.toAPISCIMClient(o, client), Secret: api.Secret(secret.Reveal())}, nil
 }
 
-// getSCIMClient finds an OAuth 2.0 client of an organization. Errors: KindNotFound.
 func (s *Service) getSCIMClient(_ context.Context, call api.Call, o *state.Organization, _ api.None) (api.ScimClient, error) {
 	client, ok := o.SCIMClient(directory.SCIMClientID(call.ID))
 	if !ok {
@@ -61,13 +60,13 @@ func (s *Service) getSCIMClient(_ context.Context, call api.Call, o *state.Organ
 	return s.toAPISCIMClient(o, client), nil
 }
 
-// listSCIMClients returns an organization's OAuth 2.0 clients, oldest first. Errors: KindNotFound.
+// listSCIMClients returns an organization's OAuth 2.0 clients, oldest first.
 func (s *Service) listSCIMClients(_ context.Context, _ api.Call, o *state.Organization, _ api.None) (api.ScimClients, error) {
 	all := slices.SortedStableFunc(o.SCIMClients(), func(a, b *directory.SCIMClient) int { return cmp.Compare(a.Created, b.Created) })
 	return api.ScimClients{Clients: collections.Map(all, func(c *directory.SCIMClient) api.ScimClient { return s.toAPISCIMClient(o, c) })}, nil
 }
 
-// deleteSCIMClient removes a client; its tokens are refused as soon as this applies. Errors: KindNotFound.
+// deleteSCIMClient deletes an OAuth 2.0 client, which immediately invalidates its tokens.
 func (s *Service) deleteSCIMClient(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
 	_, err := s.Propose(ctx, call, &command.DeleteSCIMClient{ID: directory.SCIMClientID(call.ID)})
 	return api.None{}, err

@@ -14,24 +14,25 @@ import (
 	"domicile/text"
 )
 
-// userMatcher finds the rows of a log that are about one person: by an id, a user name or an address, or by part of a name or
-// address. A deleted person is found as long as the row or the directory has the name.
+// userMatcher finds the log rows that are about one user, by ID, user name or email address, or by part of a name or
+// address. A deleted user is found as long as the row or the directory still has the name.
 type userMatcher struct {
 	o     *state.Organization
 	query string
-	key   string                        // folded
-	cache map[directory.ResourceID]bool // whose names and addresses were looked at, and whether the text is part of one
+	key   string                        // case-folded query
+	cache map[directory.ResourceID]bool // match results by user ID
 }
 
 func newUserMatcher(o *state.Organization, query string) *userMatcher {
 	query = strings.TrimSpace(query)
-	if address, err := text.ParseEmail(query); err == nil && address != "" { // as the directory has it: kim@bücher.example
+	if address, err := text.ParseEmail(query); err == nil && address != "" { // normalize addresses such as kim@bücher.example
 		query = address
 	}
 	return &userMatcher{o, query, directory.Fold(query), make(map[directory.ResourceID]bool)}
 }
 
-// user finds a user, also a deleted one that can be restored.
+// findUserOrDeleted returns the user with the given ID, even if the user is deleted but can still be restored. It
+// returns nil if there is no such user.
 func findUserOrDeleted(o *state.Organization, id directory.ResourceID) *directory.User {
 	if user, ok := o.User(id); ok {
 		return user
@@ -42,7 +43,8 @@ func findUserOrDeleted(o *state.Organization, id directory.ResourceID) *director
 	return nil
 }
 
-// matchesExactly reports whether somebody is called exactly so; names are those in the row itself.
+// matchesExactly reports whether the query equals the user's ID, name or email address. names are the names recorded in
+// the log row itself.
 func (p *userMatcher) matchesExactly(id directory.ResourceID, names ...string) bool {
 	if id != "" && string(id) == p.query {
 		return true
@@ -57,7 +59,7 @@ func (p *userMatcher) matchesExactly(id directory.ResourceID, names ...string) b
 	})
 }
 
-// matchesPartially reports whether somebody's name or address has the text in it.
+// matchesPartially reports whether the user's name or email address contains the query.
 func (p *userMatcher) matchesPartially(id directory.ResourceID, names ...string) bool {
 	for _, name := range names {
 		if strings.Contains(directory.Fold(name), p.key) {
@@ -67,7 +69,7 @@ func (p *userMatcher) matchesPartially(id directory.ResourceID, names ...string)
 	return p.matchCached(id, func(user *directory.User) bool { return user.MatchesSearch(p.key) })
 }
 
-// matchCached asks about each user once.
+// matchCached calls matches for the user with the given ID and caches the result.
 func (p *userMatcher) matchCached(id directory.ResourceID, matches func(*directory.User) bool) bool {
 	if id == "" {
 		return false
@@ -81,15 +83,15 @@ func (p *userMatcher) matchCached(id directory.ResourceID, matches func(*directo
 	return found
 }
 
-// userRowFilter returns a filter for the rows about one person. An exact id, name or address wins; if no row has it, every name that contains the
-// text counts.
+// userRowFilter returns a predicate that matches the rows about one user. If any row matches the query exactly by ID,
+// name or email address, only exact matches count. Otherwise, every name that contains the query matches.
 func userRowFilter[T any](o *state.Organization, query string, rows iter.Seq[T], identify func(T) (directory.ResourceID, []string)) func(T) bool {
 	exact, partial := newUserMatcher(o, query), newUserMatcher(o, query)
 	return collections.ExactOrSimilar(rows, func(row T) bool { id, names := identify(row); return exact.matchesExactly(id, names...) },
 		func(row T) bool { id, names := identify(row); return partial.matchesPartially(id, names...) })
 }
 
-// periodFilter returns the test for what happened in a period.
+// periodFilter returns a predicate that reports whether a time lies within a period.
 func periodFilter(p api.Period) (func(directory.Time) bool, error) {
 	since, err := parsePeriodTime("since", p.Since, false)
 	if err != nil {
@@ -105,7 +107,8 @@ func periodFilter(p api.Period) (func(directory.Time) bool, error) {
 	return func(at directory.Time) bool { return at >= since && (until == 0 || at < until) }, nil
 }
 
-// parsePeriodTime reads a time, or a day in UTC: its beginning, or its end.
+// parsePeriodTime parses a timestamp or a date. A date stands for the start of that day in UTC, or for its end if end
+// is true.
 func parsePeriodTime(field, value string, end bool) (directory.Time, error) {
 	normalize := text.ParseSince
 	if end {
@@ -116,7 +119,7 @@ func parsePeriodTime(field, value string, end bool) (directory.Time, error) {
 		return 0, directory.Errorf(directory.KindInvalid, field, "%s", err)
 	}
 	at, err := time.Parse(time.RFC3339, value)
-	if err != nil { // nothing was given
+	if err != nil { // the value is empty
 		return 0, nil
 	}
 	return directory.Time(at.UnixMicro()), nil

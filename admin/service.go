@@ -29,34 +29,37 @@ import (
 	"domicile/internal/seal"
 )
 
-// Deps is what the console needs. All fields are required but DNS, Logger, Others, Resources and Used.
+// Deps holds the dependencies of a Service. All fields are required except DNS, Others, Backups, Resources, Webhooks,
+// Dev, Logger and OnKeyUse.
 type Deps struct {
 	Proposer  command.Proposer
 	Viewer    state.Viewer
 	Operator  Operator
 	Keyring   *seal.Keyring
-	Identity  seal.Identity // region and cluster, to bind what is sealed
+	Identity  seal.Identity // region and cluster to which sealed values are bound
 	Region    directory.Region
 	Egress    *egress.Client   // fetches issuers' discovery documents
-	DNS       *egress.Resolver // looks for proofs of domains; nil: the system's servers
-	Others    []api.Handler    // operations that other services run
-	Backups   *backup.Store    // nil: the region keeps none
-	NewID     func() string    // seal.NewID
+	DNS       *egress.Resolver // looks up domain verification records; nil uses the system's DNS servers
+	Others    []api.Handler    // operations implemented by other services
+	Backups   *backup.Store    // nil if backups are disabled
+	NewID     func() string    // usually seal.NewID
 	Try       ledger.Try
-	Resources importer.Resources // reads what is imported; nil: nothing is
-	// RejectsSecrets reports whether an identity provider refuses the newest client secret of a connection, and all that there are.
+	Resources importer.Resources // parses imported resources; nil disables imports
+	// RejectsSecrets reports whether the identity provider rejects a connection's newest client secret, and whether it
+	// rejects all of them.
 	RejectsSecrets func(context.Context, *directory.Connection) (newest, all bool)
-	Webhooks       *http.Client // the way to the addresses that events are sent to; nil: Egress
-	Dev            bool         // they may be http
+	Webhooks       *http.Client // delivers webhooks; nil uses Egress
+	Dev            bool         // allows http webhook URLs
 	Now            func() time.Time
 	Logger         *slog.Logger
-	// LocksOut reports whether a user can sign in before a change, and cannot after it.
+	// LocksOut reports whether a user can sign in before a change but not after it.
 	LocksOut func(before, after *state.View, organization directory.OrganizationID, user *directory.User, now directory.Time) bool
-	// OnKeyUse is told when a key was used, and from where; it must not block. nil: lists do not know.
+	// OnKeyUse is called with the client's IP address whenever a key is used. It must not block. If it is nil, key
+	// usage is not recorded.
 	OnKeyUse func(organization directory.OrganizationID, key directory.TokenID, at directory.Time, ip string)
 }
 
-// Service is the console. It is safe for concurrent use. Its errors are *directory.Error.
+// Service implements the administration API. It is safe for concurrent use. Its errors have the type *directory.Error.
 type Service struct {
 	ledger.Ledger
 	Events      *events.Service
@@ -65,14 +68,14 @@ type Service struct {
 	access      *access.Service
 	connections *connection.Service
 	recovery    *recovery.Service
-	formSecrets *seal.Box  // seals secrets that forms bring along
-	cookies     *seal.Box  // seals those of browsers that links opened
-	backupMu    sync.Mutex // held while a backup is made
+	formSecrets *seal.Box  // seals secrets entered in forms
+	cookies     *seal.Box  // seals the cookies of browsers that opened a link
+	backupMu    sync.Mutex // held while a backup is being written
 
-	operations map[string]api.Handler // by their ids
+	operations map[string]api.Handler // by operation ID
 }
 
-// New returns a console.
+// New validates deps and returns a Service.
 func New(deps Deps) (*Service, error) {
 	switch {
 	case deps.Proposer == nil, deps.Viewer == nil, deps.Operator == nil, deps.Keyring == nil, deps.Egress == nil, deps.NewID == nil, deps.Now == nil, deps.Try == nil, deps.RejectsSecrets == nil, deps.LocksOut == nil:

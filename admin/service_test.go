@@ -18,7 +18,7 @@ func newHarness(t *testing.T) *harness {
 	return &harness{apitest.New(t)}
 }
 
-// beforeNextCommand has somebody else do something between the next read and write of a kind.
+// beforeNextCommand runs do just before the next command of the given kind is applied, to simulate a concurrent change.
 func (h *harness) beforeNextCommand(kind command.Kind, do func() error) {
 	first := true
 	h.Ledger.BeforeApply(func(c command.Command) error {

@@ -15,11 +15,11 @@ import (
 	"domicile/internal/collections"
 )
 
-// causeRevoked is why sessions end that somebody ends through the console, as the audit log says it.
+// causeRevoked is the cause that the audit log records for sessions that are ended through the console or the API.
 const causeRevoked = "revoked"
 
-// listSessions returns a page of the sessions that have not ended, by user and then oldest first. Of sessions that begin or end
-// between two pages some may be missing. Errors: KindInvalid, KindNotFound.
+// listSessions returns a page of active sessions, sorted by user and then by age, oldest first. Sessions that start or
+// end between two page requests may be skipped.
 func (s *Service) listSessions(ctx context.Context, call api.Call, in api.SessionQuery) (api.PersonSessions, error) {
 	size, after, err := paging.Parse(in.Paging)
 	if err != nil {
@@ -61,7 +61,7 @@ func toAPISession(o *state.Organization, s *directory.Session) api.PersonSession
 	return out
 }
 
-// userSessions iterates over the sessions of a user, or of everybody for none.
+// userSessions returns an iterator over a user's sessions, or over all sessions if id is empty.
 func userSessions(o *state.Organization, id directory.ResourceID) (iter.Seq[*directory.Session], error) {
 	if id == "" {
 		return o.Sessions(), nil
@@ -73,7 +73,8 @@ func userSessions(o *state.Organization, id directory.ResourceID) (iter.Seq[*dir
 	return o.SessionsOf(user.Number), nil
 }
 
-// sessionPosition is a position in the order of sessions. Where two sessions of one user began at once their ids decide.
+// sessionPosition is a pagination cursor for sessions. The session ID breaks ties between sessions of one user that
+// started at the same time.
 type sessionPosition struct {
 	user    directory.Number
 	created directory.Time
@@ -92,7 +93,7 @@ func (p sessionPosition) before(s *directory.Session) bool {
 	return p.created < q.created || p.created == q.created && p.id < q.id
 }
 
-// String writes the position; parseSessionPosition reads nothing else.
+// String formats the position in the only form that parseSessionPosition accepts.
 func (p sessionPosition) String() string { return fmt.Sprintf("%d.%d.%s", p.user, p.created, p.id) }
 
 func parseSessionPosition(text string) (sessionPosition, bool) {
@@ -106,7 +107,7 @@ func parseSessionPosition(text string) (sessionPosition, bool) {
 	return p, errUser == nil && errCreated == nil && p.String() == text
 }
 
-// endSession ends one session; every node refuses it as soon as it has applied the command. Errors: KindNotFound.
+// endSession ends one session. Each node rejects the session as soon as it has applied the command.
 func (s *Service) endSession(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
@@ -120,7 +121,7 @@ func (s *Service) endSession(ctx context.Context, call api.Call, _ api.None) (ap
 	return api.None{}, err
 }
 
-// endUserSessions ends all sessions of a user. Errors: KindNotFound.
+// endUserSessions ends all sessions of a user.
 func (s *Service) endUserSessions(ctx context.Context, call api.Call, o *state.Organization, _ api.None) (api.None, error) {
 	id := directory.ResourceID(call.ID)
 	if _, ok := o.User(id); !ok {
@@ -130,7 +131,7 @@ func (s *Service) endUserSessions(ctx context.Context, call api.Call, o *state.O
 	return api.None{}, err
 }
 
-// endAllSessions signs everybody of an organization out. Errors: KindNotFound.
+// endAllSessions signs out all users of an organization.
 func (s *Service) endAllSessions(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
 	_, err := s.Propose(ctx, call, &command.EndSessions{All: true, Cause: causeRevoked})
 	return api.None{}, err

@@ -14,7 +14,7 @@ import (
 	"domicile/internal/seal"
 )
 
-// signInLocal gives an address a session without an identity provider.
+// signInLocal opens a session for an email address without an identity provider, and returns the session ID.
 func (h *harness) signInLocal(t *testing.T, org, email string) string {
 	t.Helper()
 	id := seal.NewID()
@@ -27,7 +27,7 @@ func (h *harness) signInLocal(t *testing.T, org, email string) string {
 	return id
 }
 
-// createConnectedOrganization is an organization with a connection and three invited users.
+// createConnectedOrganization creates an organization with a connection and three invited users.
 func (h *harness) createConnectedOrganization(t *testing.T, slug string) (c *directory.Connection, users []string) {
 	t.Helper()
 	org := h.CreateOrganization(t, slug)
@@ -132,7 +132,7 @@ func TestLinks(t *testing.T) {
 	if got := h.listAllSessions(t, org, users[0], 0); len(got) != 0 {
 		t.Fatal("sessions outlive the link")
 	}
-	for range 2 { // the second time there is nothing left to untie
+	for range 2 { // the second call has nothing left to unlink
 		apitest.Run(t, h, api.Do.DeleteLinks, apitest.AsOperator(org, users[1]))
 	}
 	if left := apitest.Run(t, h, api.Do.ListUserLinks, apitest.AsOperator(org, users[1])).Links; len(left) != 0 {
@@ -168,7 +168,7 @@ func TestAudit(t *testing.T) {
 	apitest.WantRejected(t, h, api.Do.ListAudit, apitest.AsOperator(org), directory.KindInvalid, "page_token", api.AuditQuery{Paging: api.Paging{PageToken: "AAAA"}})
 }
 
-// Who stood for the organization and does not any more is signed out.
+// Removing a root or break-glass address ends the sessions that were opened with it.
 func TestUpdateOrganization_signsOutRemovedAddresses(t *testing.T) {
 	h := newHarness(t)
 	created := apitest.Run(t, h, api.Do.CreateOrganization, apitest.AsOperator(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{

@@ -21,7 +21,7 @@ func toAPISettings(s *directory.Settings) api.Settings {
 	}
 }
 
-// getSettings returns what the operator decided for the region.
+// getSettings returns the region's settings.
 func (s *Service) getSettings(ctx context.Context, _ api.Call, _ api.None) (api.Settings, error) {
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
@@ -30,9 +30,9 @@ func (s *Service) getSettings(ctx context.Context, _ api.Call, _ api.None) (api.
 	return toAPISettings(view.Settings()), nil
 }
 
-// putSettings changes the named settings of the region, and no others, also while others change those. Errors: KindInvalid
-// with the field, KindStale when the version that was read is not the present one, KindConflict when a plan goes that
-// organizations have.
+// putSettings applies a patch to the region's settings. It preserves concurrent changes to fields that are not in the
+// patch. The error is KindStale if the patch has a version that is not current, and KindConflict if it removes a plan
+// that is in use.
 func (s *Service) putSettings(ctx context.Context, call api.Call, in api.Patch[api.Settings]) (out api.Settings, err error) {
 	requested, err := ledger.ApplyPatch(in, api.Settings{})
 	if err != nil {
@@ -69,7 +69,8 @@ func (s *Service) putSettingsOnce(ctx context.Context, call api.Call, in api.Pat
 	return toAPISettings(next), err
 }
 
-// patchSettings returns the settings with what a patch names. Where it leaves no plan there is no default one either.
+// patchSettings returns a copy of old with the patch applied. If no plans remain, it also clears the default plan,
+// unless the patch sets that field.
 func patchSettings(old *directory.Settings, in api.Patch[api.Settings]) (*directory.Settings, error) {
 	patched, err := ledger.ApplyPatch(in, toAPISettings(old))
 	if err != nil {
@@ -89,7 +90,8 @@ func patchSettings(old *directory.Settings, in api.Patch[api.Settings]) (*direct
 	}}, nil
 }
 
-// checkRemovedPlansUnused refuses to drop a plan that an organization has: it would be shut out without anybody having meant it.
+// checkRemovedPlansUnused returns an error if next removes a plan that an organization still uses, because that would
+// unintentionally lock the organization out.
 func checkRemovedPlansUnused(view *state.View, next *directory.Settings) error {
 	removed := make(map[string]bool)
 	for _, plan := range view.Settings().Plans {

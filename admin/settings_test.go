@@ -18,7 +18,7 @@ var (
 	syncOnly = api.Plan{Name: "sync-only", SCIM: true}
 )
 
-// parseSettingsPatch names the settings that a JSON text has.
+// parseSettingsPatch parses a JSON patch of the region's settings.
 func parseSettingsPatch(text string) (patch api.Patch[api.Settings]) {
 	if err := json.Unmarshal([]byte(text), &patch); err != nil {
 		panic(err)
@@ -75,7 +75,7 @@ func TestSettings_oneConcurrentUpdateWins(t *testing.T) {
 	})
 }
 
-// Two who are the first to put settings, and saw none, lose nothing to each other.
+// If two callers concurrently write the settings for the first time, neither change is lost.
 func TestSettings_concurrentFirstWritesAreMerged(t *testing.T) {
 	h := newHarness(t)
 	h.beforeNextCommand(command.KindPutSettings, func() error {
@@ -88,7 +88,7 @@ func TestSettings_concurrentFirstWritesAreMerged(t *testing.T) {
 	}
 }
 
-// Somebody who changes one setting changes no other, however many do so at once.
+// Changing one setting leaves the others unchanged, even if several callers do so concurrently.
 func TestSettings_preservesFieldsNotInPatch(t *testing.T) {
 	h := newHarness(t)
 	h.PutSettings(t, api.Settings{Plans: []api.Plan{basic, business}, DefaultPlan: "basic", RequestRate: 7})
@@ -105,7 +105,7 @@ func TestSettings_preservesFieldsNotInPatch(t *testing.T) {
 	if len(got.Plans) != 2 || got.RequestRate != 7 || got.NewSCIM != "active" || !got.SCIMWithoutSignIn || got.DefaultPlan != "business" {
 		t.Fatalf("%+v", got)
 	}
-	one := parseSettingsPatch(`{"plans": [{"name": "basic", "sign_in": true, "scim": false}]}`) // would shut out those who name none
+	one := parseSettingsPatch(`{"plans": [{"name": "basic", "sign_in": true, "scim": false}]}`) // would lock out organizations on the default plan
 	apitest.WantRejected(t, h, api.Do.PutSettings, apitest.AsOperator(), directory.KindInvalid, "default_plan", one)
 	if got := apitest.Run(t, h, api.Do.PutSettings, apitest.AsOperator(), parseSettingsPatch(`{"plans": []}`)); got.DefaultPlan != "" || got.RequestRate != 7 {
 		t.Fatalf("without plans %+v", got)
@@ -166,7 +166,7 @@ func TestUpdateOrganization_validatesSCIMTransitions(t *testing.T) {
 		apitest.WantRejected(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org), kind, field, apitest.OrganizationPatch(text))
 	}
 	wantAccepted(`{"scim": "requested"}`)
-	wantRejected(directory.KindConflict, "scim", `{"scim": "approved"}`) // nobody could sign in
+	wantRejected(directory.KindConflict, "scim", `{"scim": "approved"}`) // single sign-on is not set up yet
 
 	disabled := apitest.NewConnection(issuer)
 	disabled.Enabled = new(false)
@@ -175,14 +175,14 @@ func TestUpdateOrganization_validatesSCIMTransitions(t *testing.T) {
 	apitest.Run(t, h, api.Do.ReplaceConnection, apitest.AsOperator(org, connection.ID), apitest.NewConnection(issuer))
 	wantAccepted(`{"scim": "approved"}`)
 	wantAccepted(`{"scim": "active"}`)
-	wantRejected(directory.KindConflict, "scim", `{"scim": "requested"}`) // no such step
+	wantRejected(directory.KindConflict, "scim", `{"scim": "requested"}`) // not a valid transition
 
-	wantAccepted(`{"plan": "basic", "scim_paused": true}`) // a plan may shrink; the SCIM service then refuses
+	wantAccepted(`{"plan": "basic", "scim_paused": true}`) // a downgrade is allowed; the SCIM service then rejects requests
 	wantAccepted(`{"scim": "off"}`)
 	wantRejected(directory.KindForbidden, "scim", `{"scim": "requested"}`)
 	wantRejected(directory.KindInvalid, "plan", `{"plan": "gold"}`)
 
-	wantAccepted(`{"plan": "sync-only"}`) // where nobody may sign in, sign-in need not be live
+	wantAccepted(`{"plan": "sync-only"}`) // a plan without sign-in does not require single sign-on
 	apitest.Run(t, h, api.Do.DeleteConnection, apitest.AsOperator(org, connection.ID))
 	wantAccepted(`{"scim": "active"}`)
 	apitest.WantRejected(t, h, api.Do.CreateConnection, apitest.AsOperator(org), directory.KindForbidden, "enabled", apitest.NewConnection(issuer))

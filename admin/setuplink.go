@@ -15,11 +15,11 @@ import (
 
 const (
 	defaultSetupLinkLifetime = 14 * 24 * time.Hour
-	setupPermissionSuffix    = ":set-up" // what a guest may do about the subject of each step
+	setupPermissionSuffix    = ":set-up" // appended to the name of a step to form its permission
 )
 
-// createSetupLink makes a link for a guest who sets up the organization's identity provider. It is given here and never again. Errors as
-// of createKey.
+// createSetupLink creates a link with which an outside administrator can configure the organization's identity
+// provider. The URL is returned only once. It returns the same errors as createKey.
 func (s *Service) createSetupLink(ctx context.Context, call api.Call, in api.NewSetupLink) (api.CreatedSetupLink, error) {
 	if len(in.Steps) == 0 {
 		return api.CreatedSetupLink{}, directory.Errorf(directory.KindInvalid, "steps", "say what whoever has the link sets up")
@@ -40,13 +40,13 @@ func (s *Service) createSetupLink(ctx context.Context, call api.Call, in api.New
 	return api.CreatedSetupLink{SetupLink: s.toAPISetupLink(view, key), URL: s.linkURL(secret)}, nil
 }
 
-// listSetupLinks returns an organization's set-up links, oldest first. Errors: KindNotFound.
+// listSetupLinks returns an organization's setup links, oldest first.
 func (s *Service) listSetupLinks(ctx context.Context, call api.Call, _ api.None) (api.SetupLinks, error) {
 	view, links, err := s.activeKeys(ctx, call, func(k *directory.Key) bool { return k.Kind == directory.KeySetupLink })
 	return api.SetupLinks{Links: collections.Map(links, func(k *directory.Key) api.SetupLink { return s.toAPISetupLink(view, k) })}, err
 }
 
-// revokeSetupLink revokes a link, and signs out the browsers that it opened. Errors: KindNotFound.
+// revokeSetupLink revokes a setup link and signs out the browsers that opened it.
 func (s *Service) revokeSetupLink(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
 	return s.revokeKey(ctx, call, api.KeyRevocation{})
 }

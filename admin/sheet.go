@@ -18,13 +18,13 @@ import (
 	"domicile/internal/collections"
 )
 
-// csvTable is a log as a file for spreadsheets, of any length.
+// csvTable streams a log of any length as a CSV file for spreadsheets.
 type csvTable struct {
 	columns []api.Field
 	rows    iter.Seq[reflect.Value]
 }
 
-// newCSVDownload makes a file with a column for each field of T that says something by itself.
+// newCSVDownload returns a CSV file with a column for each field of T, except for fields tagged sheet:"-".
 func newCSVDownload[T any](name string, rows iter.Seq[T]) api.Download {
 	var s csvTable
 	for _, field := range api.FieldsOf(reflect.TypeFor[T](), nil) {
@@ -36,8 +36,8 @@ func newCSVDownload[T any](name string, rows iter.Seq[T]) api.Download {
 	return api.Download{Name: name, Write: s.writeCSV}
 }
 
-// writeCSV writes the sheet row by row as RFC 4180 wants it, in UTF-8 with a mark by which spreadsheets know that. It
-// stops when ctx ends.
+// writeCSV writes the table row by row in RFC 4180 format. The output starts with a byte order mark, so that
+// spreadsheets recognize it as UTF-8. Writing stops when ctx is canceled.
 func (s csvTable) writeCSV(ctx context.Context, to io.WriteCloser) error {
 	w := bufio.NewWriterSize(to, 32<<10)
 	cells := make([]string, len(s.columns))
@@ -57,7 +57,7 @@ func (s csvTable) writeCSV(ctx context.Context, to io.WriteCloser) error {
 	return errors.Join(err, w.Flush())
 }
 
-// formatCSVLine joins cells; those that would end too early are quoted.
+// formatCSVLine joins cells into one line, quoting them where necessary.
 func formatCSVLine(cells []string) string {
 	quoted := make([]string, len(cells))
 	for i, cell := range cells {
@@ -78,13 +78,14 @@ func formatCSVCell(v any) string {
 		return v.UTC().Format(time.RFC3339)
 	case []api.AuditChange:
 		return escapeCSVText(strings.Join(collections.Map(v, api.AuditChange.String), "; "))
-	default: // a number, or a truth
+	default: // numbers and booleans
 		return fmt.Sprint(v)
 	}
 }
 
-// escapeCSVText keeps a spreadsheet from reading a text as a formula, or as a number that it would show otherwise. Such a text has a ' in front, and
-// so has one that begins with ': removing the first ' always gives the original text.
+// escapeCSVText prefixes text with an apostrophe if a spreadsheet would interpret it as a formula or reformat it as a
+// number. Text that already starts with an apostrophe gets one too, so removing a leading apostrophe always restores
+// the original.
 func escapeCSVText(text string) string {
 	if text != "" && (strings.ContainsAny(text[:1], "=+-@\t\r\n'") || strings.HasPrefix(text, "＝") || strings.HasPrefix(text, "＋") ||
 		strings.HasPrefix(text, "－") || strings.HasPrefix(text, "＠") || isNonCanonicalNumber(text)) {
@@ -93,7 +94,8 @@ func escapeCSVText(text string) string {
 	return text
 }
 
-// isNonCanonicalNumber reports whether a text is a number that is written in another way: 007, 12E45678, 1.50, or too long a one.
+// isNonCanonicalNumber reports whether text is a number that a spreadsheet would display differently, such as 007,
+// 12E45678, 1.50, or a number with too many digits.
 func isNonCanonicalNumber(text string) bool {
 	if c := text[0]; (c < '0' || c > '9') && c != '.' || len(text) > 400 {
 		return false
@@ -102,6 +104,6 @@ func isNonCanonicalNumber(text string) bool {
 	if err != nil && !errors.Is(err, strconv.ErrRange) {
 		return false
 	}
-	const digits = 15 // that a spreadsheet keeps
+	const digits = 15 // precision of a spreadsheet
 	return math.IsInf(n, 0) || len(text) > digits || strconv.FormatFloat(n, 'f', -1, 64) != text
 }

@@ -19,8 +19,9 @@ const (
 	outcomeRefused  = "refused"
 )
 
-// listSignIns returns a page of an organization's log of sign-ins, newest first. Refusals come some seconds late, and after what was
-// written meanwhile. Rows that are pushed out between two pages are missing. Errors: KindInvalid, KindNotFound.
+// listSignIns returns a page of an organization's sign-in log, newest first. Refusals are recorded with a delay of a
+// few seconds, so they can be ordered after sign-ins that happened later. Rows that are evicted between two page
+// requests are skipped.
 func (s *Service) listSignIns(ctx context.Context, call api.Call, in api.SignInQuery) (api.SignInLog, error) {
 	size, older, err := paging.ParseNewestFirst(in.Paging)
 	if err != nil {
@@ -38,13 +39,13 @@ func (s *Service) listSignIns(ctx context.Context, call api.Call, in api.SignInQ
 	}, nil
 }
 
-// saveSignIns returns all rows that a query is about. Errors: KindInvalid, KindNotFound.
+// saveSignIns returns all sign-ins that match a query as a CSV file.
 func (s *Service) saveSignIns(ctx context.Context, call api.Call, in api.SignInQuery) (api.Download, error) {
 	o, rows, err := s.signInRows(ctx, call, &in)
 	return newCSVDownload("sign-ins.csv", collections.MapSeq(rows, func(row *directory.SignIn) api.SignInRow { return toAPISignIn(o, row) })), err
 }
 
-// signInRows returns the rows that a query is about, newest first.
+// signInRows returns the sign-ins that match a query, newest first.
 func (s *Service) signInRows(ctx context.Context, call api.Call, q *api.SignInQuery) (*state.Organization, iter.Seq[*directory.SignIn], error) {
 	inPeriod, err := periodFilter(q.Period)
 	if err != nil {
@@ -58,7 +59,7 @@ func (s *Service) signInRows(ctx context.Context, call api.Call, q *api.SignInQu
 	return o, collections.Filter(signInsByOutcome(o, q.Outcome), func(row *directory.SignIn) bool { return inPeriod(row.At) && matches(row) }), nil
 }
 
-// firstRowTime is when the first of some rows was; nil: there is none.
+// firstRowTime returns the time of the first row, or nil if there are no rows.
 func firstRowTime[T any](rows iter.Seq[T], timeOf func(T) directory.Time) *time.Time {
 	for row := range rows {
 		return timeOf(row).UTCOrNil()
@@ -92,7 +93,7 @@ func signInsByOutcome(o *state.Organization, outcome string) iter.Seq[*directory
 	}
 }
 
-// signInFilter reports which rows a query is about.
+// signInFilter returns a predicate that matches sign-ins against the user and the reference in a query.
 func signInFilter(q *api.SignInQuery, o *state.Organization) func(*directory.SignIn) bool {
 	matchesUser := func(*directory.SignIn) bool { return true }
 	if q.User != "" {

@@ -11,7 +11,7 @@ import (
 	"domicile/internal/api"
 )
 
-// listAllSignIns returns the rows of all pages, two at a time, as texts.
+// listAllSignIns reads all matching sign-ins in pages of two, and formats each row as a string.
 func (h *harness) listAllSignIns(t *testing.T, org string, q api.SignInQuery) (rows []string) {
 	t.Helper()
 	apitest.EachPage(2, func(p api.Paging) api.NextPage {
@@ -76,7 +76,7 @@ func TestSignIns(t *testing.T) {
 	apitest.WantRejected(t, h, api.Do.ListSignIns, apitest.AsOperator("nowhere"), directory.KindNotFound, "")
 }
 
-// Somebody who breaks glass is found by the address.
+// A break-glass sign-in can be found by its email address.
 func TestSignIns_findsBreakGlassSignInByEmail(t *testing.T) {
 	h := newHarness(t)
 	org := apitest.Run(t, h, api.Do.CreateOrganization, apitest.AsOperator(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{

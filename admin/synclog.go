@@ -16,9 +16,9 @@ import (
 
 // The outcomes of a SCIM request.
 const (
-	outcomeOK     = "ok"     // it changed something
-	outcomeNoop   = "noop"   // all was so already
-	outcomeFailed = "failed" // it was refused, or failed
+	outcomeOK     = "ok"     // the request changed something
+	outcomeNoop   = "noop"   // the request changed nothing
+	outcomeFailed = "failed" // the request was rejected or failed
 )
 
 func syncOutcome(row *directory.SyncRow) string {
@@ -31,8 +31,8 @@ func syncOutcome(row *directory.SyncRow) string {
 	return outcomeNoop
 }
 
-// listSyncLog returns a page of an organization's sync log, newest first. Rows that age out between two pages are missing. Errors:
-// KindInvalid, KindNotFound.
+// listSyncLog returns a page of an organization's sync log, newest first. Rows that expire between two page requests
+// are skipped.
 func (s *Service) listSyncLog(ctx context.Context, call api.Call, in api.SyncQuery) (api.SyncLog, error) {
 	size, older, err := paging.ParseNewestFirst(in.Paging)
 	if err != nil {
@@ -54,13 +54,13 @@ func (s *Service) listSyncLog(ctx context.Context, call api.Call, in api.SyncQue
 	}, nil
 }
 
-// saveSyncLog returns all rows that a query is about. Errors: KindInvalid, KindNotFound.
+// saveSyncLog returns all sync log rows that match a query as a CSV file.
 func (s *Service) saveSyncLog(ctx context.Context, call api.Call, in api.SyncQuery) (api.Download, error) {
 	o, rows, err := s.syncRows(ctx, call, &in)
 	return newCSVDownload("sync-log.csv", collections.MapSeq(rows, func(row *directory.SyncRow) api.SyncRow { return toAPISyncRow(row, o) })), err
 }
 
-// syncRows returns the rows that a query is about, newest first.
+// syncRows returns the sync log rows that match a query, newest first.
 func (s *Service) syncRows(ctx context.Context, call api.Call, q *api.SyncQuery) (*state.Organization, iter.Seq[*directory.SyncRow], error) {
 	inPeriod, err := periodFilter(q.Period)
 	if err != nil {
@@ -74,8 +74,9 @@ func (s *Service) syncRows(ctx context.Context, call api.Call, q *api.SyncQuery)
 	return o, collections.Filter(o.SyncLog(), func(row *directory.SyncRow) bool { return inPeriod(row.At) && matches(row) }), nil
 }
 
-// toAPISyncRow returns a row without its document. Where the identity provider's connection acted, a token or client, it says so in
-// the organization's own words. A request that named somebody by id only has the name of today.
+// toAPISyncRow converts a sync log row to its API form, without the request document. If the actor was a SCIM token or
+// client, the principal is the name that the organization chose for its identity provider. If the request identified a
+// user or group only by ID, the current name is filled in.
 func toAPISyncRow(row *directory.SyncRow, o *state.Organization) api.SyncRow {
 	out := api.SyncRow{
 		ID: directory.FormatPair(row.Seq, row.Ordinal), At: row.At.UTC(), Actor: row.Actor, Principal: row.Actor, Method: row.Method.String(),
@@ -94,7 +95,7 @@ func toAPISyncRow(row *directory.SyncRow, o *state.Organization) api.SyncRow {
 	return out
 }
 
-// syncRowFilter reports which rows a query is about.
+// syncRowFilter returns a predicate that matches sync log rows against the outcome, user and group in a query.
 func syncRowFilter(q *api.SyncQuery, o *state.Organization) func(*directory.SyncRow) bool {
 	var filters []func(*directory.SyncRow) bool
 	if q.User != "" {
@@ -111,7 +112,8 @@ func syncRowFilter(q *api.SyncQuery, o *state.Organization) func(*directory.Sync
 	}
 }
 
-// groupRowFilter reports which rows are about a group: by its id or name, or where none has that, by part of a name.
+// groupRowFilter returns a predicate that matches the rows about a group by its ID or name. If no row matches exactly,
+// it matches by part of the name.
 func groupRowFilter(o *state.Organization, query string) func(*directory.SyncRow) bool {
 	key := directory.Fold(strings.TrimSpace(query))
 	return collections.ExactOrSimilar(o.SyncLog(), func(row *directory.SyncRow) bool {
@@ -122,7 +124,7 @@ func groupRowFilter(o *state.Organization, query string) func(*directory.SyncRow
 	})
 }
 
-// getSyncRow finds a row of the sync log, with its document. Errors: KindNotFound.
+// getSyncRow returns a row of the sync log, including its request document.
 func (s *Service) getSyncRow(_ context.Context, call api.Call, o *state.Organization, _ api.None) (api.SyncRow, error) {
 	if seq, ordinal, ok := directory.ParsePair(call.ID); ok {
 		if row, ok := o.SyncRow(seq, ordinal); ok {

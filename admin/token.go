@@ -13,12 +13,12 @@ import (
 	"domicile/internal/seal"
 )
 
-// hintLength is how many last characters of a token its owner may see again.
+// hintLength is the number of trailing characters of a token that are stored for display.
 const hintLength = 4
 
 var tokenKinds = [...]string{directory.TokenBearer: "bearer", directory.TokenAccess: "access", directory.TokenRefresh: "refresh"}
 
-// toAPIToken returns everything but the token itself.
+// toAPIToken converts a token to its API form, which omits the secret value.
 func toAPIToken(t *directory.Token) api.ScimToken {
 	return api.ScimToken{
 		ID: string(t.ID), Kind: tokenKinds[t.Kind], Client: string(t.Client), Name: t.Name, Hint: t.Hint, Created: t.Created.UTC(),
@@ -26,8 +26,8 @@ func toAPIToken(t *directory.Token) api.ScimToken {
 	}
 }
 
-// createToken makes a SCIM bearer token: it is given here and never again. Errors: KindInvalid with the field, KindNotFound,
-// KindForbidden when the plan does not include SCIM, KindTooLarge when the organization has too many tokens.
+// createToken creates a SCIM bearer token, which is returned only once. The error is KindForbidden if the plan does not
+// include SCIM, and KindTooLarge if the organization has too many tokens.
 func (s *Service) createToken(ctx context.Context, call api.Call, in api.NewScimToken) (api.CreatedScimToken, error) {
 	token := &directory.Token{ID: directory.TokenID(s.deps.NewID()), Organization: directory.OrganizationID(call.Organization), Name: strings.TrimSpace(in.Name)}
 	if err := directory.ValidateTokenName(token.Name); err != nil {
@@ -46,7 +46,7 @@ func (s *Service) createToken(ctx context.Context, call api.Call, in api.NewScim
 	if err != nil {
 		return api.CreatedScimToken{}, err
 	}
-	var voided []string // what stops working when this one is made
+	var voided []string // IDs of the tokens that the new one replaces
 	if o.Record().SingleToken {
 		for old := range o.TokensOf(directory.TokenBearer, "") {
 			voided = append(voided, string(old.ID))
@@ -67,13 +67,12 @@ func (s *Service) createToken(ctx context.Context, call api.Call, in api.NewScim
 	}, nil
 }
 
-// listTokens returns an organization's bearer tokens, oldest first; those of OAuth clients are with their clients. Errors:
-// KindNotFound.
+// listTokens returns an organization's bearer tokens, oldest first. OAuth tokens are listed with their clients instead.
 func (s *Service) listTokens(_ context.Context, _ api.Call, o *state.Organization, _ api.None) (api.ScimTokens, error) {
 	return api.ScimTokens{Tokens: collections.Map(slices.Collect(o.TokensOf(directory.TokenBearer, "")), toAPIToken)}, nil
 }
 
-// revokeToken removes a token of any kind; every node refuses it as soon as it has applied the command. Errors: KindNotFound.
+// revokeToken revokes a token of any kind. Each node rejects the token as soon as it has applied the command.
 func (s *Service) revokeToken(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
 	_, err := s.Propose(ctx, call, &command.RevokeToken{ID: directory.TokenID(call.ID)})
 	return api.None{}, err

@@ -18,17 +18,17 @@ import (
 	"domicile/text"
 )
 
-// sourceNames names who owns a user.
+// sourceNames holds the API name of each source. A user's source determines who manages the user.
 var sourceNames = [...]string{
 	directory.SourceSCIM: "scim", directory.SourceInvited: "invited", directory.SourceRoot: "root", directory.SourceJIT: "jit",
 }
 
-// parseSource reads a name of sources; 0 for none of them.
+// parseSource returns the source with the given API name, or 0 if the name is unknown.
 func parseSource(name string) directory.Source {
 	return directory.Source(max(0, slices.Index(sourceNames[1:], name)+1))
 }
 
-// toAPIUser returns a user with the attributes on the caller's list.
+// toAPIUser converts a user to its API form, with the attributes that the caller is allowed to read.
 func toAPIUser(call api.Call, o *state.Organization, u *directory.User) api.User {
 	out := api.User{
 		ID: string(u.ID), UserName: u.UserName, DisplayName: u.DisplayName, Emails: u.Emails, ExternalID: u.ExternalID, Active: u.Active,
@@ -45,7 +45,8 @@ func toAPIUser(call api.Call, o *state.Organization, u *directory.User) api.User
 	return out
 }
 
-// toAPIUserWithGroups returns a user with those of these groups that are there.
+// toAPIUserWithGroups is like toAPIUser, but adds the user's phone number and the given groups. It skips groups that no
+// longer exist.
 func toAPIUserWithGroups(call api.Call, o *state.Organization, u *directory.User, groups iter.Seq[directory.Number]) api.UserWithGroups {
 	phone := o.PhoneNumber(u)
 	out := api.UserWithGroups{User: toAPIUser(call, o, u), Phone: phone.Number, Confirmed: phone.Confirmed}
@@ -57,8 +58,8 @@ func toAPIUserWithGroups(call api.Call, o *state.Organization, u *directory.User
 	return out
 }
 
-// listUsers returns a page of users of every source. Users made, renamed or deleted between two pages may be missing or,
-// renamed, come twice. Errors: KindInvalid, KindNotFound.
+// listUsers returns a page of users from all sources. Users that are created, renamed or deleted between two page
+// requests may be skipped, and renamed users may be listed twice.
 func (s *Service) listUsers(ctx context.Context, call api.Call, in api.UserQuery) (api.Users, error) {
 	size, after, err := paging.Parse(in.Paging)
 	if err != nil {
@@ -92,9 +93,9 @@ func toAPIUsersWithRoles(call api.Call, o *state.Organization, users []*director
 	})
 }
 
-// userQuery is an api.UserQuery that was read: texts are folded, and the team is found.
+// userQuery is a parsed api.UserQuery, with its strings case-folded and its team resolved.
 type userQuery struct {
-	source                directory.Source // 0: whichever
+	source                directory.Source // 0 matches any source
 	active                *bool
 	prefix, named, search string
 	reference             *string
@@ -110,7 +111,7 @@ func parseUserQuery(view *state.View, o *state.Organization, in *api.UserQuery) 
 		return q, directory.Errorf(directory.KindInvalid, "role", "there is no role %q", q.Role)
 	}
 	if address, err := text.ParseEmail(in.Named); err == nil && address != "" && !hasAnyUser(usersNamed(o, q.named, "")) {
-		q.named = directory.Fold(address) // as it is kept: bücher.example in its ASCII form
+		q.named = directory.Fold(address) // domains such as bücher.example are stored in their ASCII form
 	}
 	if in.Team != "" {
 		team, err := access.ResolveTeam(o, "team", in.Team)
@@ -129,15 +130,15 @@ func hasAnyUser(users iter.Seq[*directory.User]) bool {
 	return false
 }
 
-// matches asks what costs least first.
+// matches reports whether a user matches the query. It evaluates the cheapest conditions first.
 func (q *userQuery) matches(o *state.Organization, u *directory.User, now directory.Time) bool {
 	return (q.source == 0 || u.Source == q.source) && (q.active == nil || u.Active == *q.active) &&
 		(q.reference == nil || *q.reference != "" && o.ReferenceID(directory.ReferenceUser, string(u.ID)) == *q.reference) &&
 		(q.search == "" || u.MatchesSearch(q.search)) && q.Matches(o, u, now)
 }
 
-// usersAfter returns the users after a position in the order that the query asks for, and how a position in that order is written. Some of
-// them may not pass.
+// usersAfter returns the candidates for a query that follow the cursor after, in the order that the query requires. It
+// also returns a function that formats a cursor for that order. The caller must still filter the candidates.
 func (s *Service) usersAfter(o *state.Organization, q *userQuery, after string) (iter.Seq[*directory.User], func(*directory.User) string, error) {
 	if q.prefix != "" || q.named != "" {
 		rows := o.UsersByNamePrefix(q.prefix)
@@ -167,7 +168,8 @@ func (s *Service) usersAfter(o *state.Organization, q *userQuery, after string) 
 	return usersBySource(o, directory.Source(source), directory.Number(number)), position, nil
 }
 
-// usersNamed returns, by userName, the users whose folded userName or address is name, as far as the userName begins with prefix.
+// usersNamed returns the users whose case-folded userName or email address equals name and whose userName starts with
+// prefix, sorted by userName.
 func usersNamed(o *state.Organization, name, prefix string) iter.Seq[*directory.User] {
 	users := slices.Collect(o.UsersByEmail(name))
 	if u, ok := o.UserByName(name); ok && !slices.Contains(users, u) {
@@ -186,7 +188,8 @@ func userByReference(o *state.Organization, reference string) iter.Seq[*director
 	}
 }
 
-// usersBySource iterates over the users by source and age, after a position.
+// usersBySource returns an iterator over the users that follow the given source and number, sorted by source and then
+// oldest first.
 func usersBySource(o *state.Organization, source directory.Source, number directory.Number) iter.Seq[*directory.User] {
 	return func(yield func(*directory.User) bool) {
 		for ; source.Valid(); source, number = source+1, 0 {
@@ -199,7 +202,7 @@ func usersBySource(o *state.Organization, source directory.Source, number direct
 	}
 }
 
-// getUser finds a user, also one that was deleted and may be restored. Errors: KindNotFound.
+// getUser returns a user, even if the user is deleted but can still be restored.
 func (s *Service) getUser(ctx context.Context, call api.Call, _ api.None) (api.UserWithGroups, error) {
 	o, err := s.Organization(ctx, call)
 	if err != nil {
@@ -215,8 +218,9 @@ func (s *Service) getUser(ctx context.Context, call api.Call, _ api.None) (api.U
 	return api.UserWithGroups{}, userNotFound(id)
 }
 
-// deleteUser removes a user that was made by hand; it may be restored as long as the organization's policy says, unless it
-// is erased at once. Errors: KindNotFound, and KindConflict for users that others own: the IdP's and the root user.
+// deleteUser deletes a user that is managed manually. Unless the user is erased immediately, the user can be restored
+// for as long as the organization's policy allows. The error is KindConflict for the root user and for users that the
+// IdP manages.
 func (s *Service) deleteUser(ctx context.Context, call api.Call, in api.UserDeletion) (api.None, error) {
 	method := directory.SyncDelete
 	if in.Erase {
@@ -245,12 +249,13 @@ func (s *Service) deleteUser(ctx context.Context, call api.Call, in api.UserDele
 	})
 }
 
-// isManagedByIdP reports whether only the identity provider may change what has a source. While SCIM is off, people may change it.
+// isManagedByIdP reports whether only the identity provider may change a user or group with the given source. While
+// SCIM is off, provisioned users and groups can be changed manually.
 func isManagedByIdP(o *state.Organization, source directory.Source) bool {
 	return source == directory.SourceSCIM && o.Record().SCIM != directory.SCIMOff
 }
 
-// deleteGroup removes a group that an identity provider left behind. Errors: KindNotFound; KindConflict while SCIM is on.
+// deleteGroup deletes a group that an identity provider left behind. The error is KindConflict unless SCIM is off.
 func (s *Service) deleteGroup(ctx context.Context, call api.Call, o *state.Organization, _ api.None) (api.None, error) {
 	group, ok := o.Group(directory.ResourceID(call.ID))
 	switch {

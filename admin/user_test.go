@@ -14,7 +14,7 @@ import (
 	"domicile/scim/schema"
 )
 
-// createUser puts a user of a source into the ledger and returns the id.
+// createUser creates a user with the given source directly in the ledger and returns the user's ID.
 func (h *harness) createUser(org string, source directory.Source, name, email string) string {
 	h.Ledger.MustApply(directory.OrganizationID(org), &command.CreateUser{
 		ID: directory.ResourceID(name + "-id"), Source: source, UserFields: command.UserFields{
@@ -62,7 +62,8 @@ func TestInviteUser(t *testing.T) {
 	}
 }
 
-// callWithAuthority is somebody of the organization with an authority.
+// callWithAuthority returns a call by a user of the organization who has the given authority. ids are the organization
+// ID followed by the IDs of the resources in the path.
 func callWithAuthority(authority api.Authority, ids ...string) api.Call {
 	call := apitest.AsOwner(ids...)
 	call.Authority = authority
@@ -106,7 +107,7 @@ func TestInviteUser_assignsRolesAndTeams(t *testing.T) {
 	apitest.Run(t, h, api.Do.InviteUser, callWithAuthority(api.Owner, org), api.NewUser{Email: "bob@acme.example", Role: "owner"})
 }
 
-// Whom the identity provider deactivated an owner invites again, and says so.
+// Only an owner can invite a user whom the identity provider deactivated, and the owner must confirm it.
 func TestInviteUser_deactivatedUserRequiresOwnerConfirmation(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
@@ -141,10 +142,10 @@ func TestSendInvitation(t *testing.T) {
 	apitest.WantRejected(t, h, api.Do.SendInvitation, apitest.AsOperator(org, boss.ID), directory.KindConflict, "")
 	h.Ledger.Advance(2 * time.Hour)
 	apitest.WantRejected(t, h, api.Do.DeleteUser, apitest.AsOperator(org, "nobody"), directory.KindNotFound, "")
-	apitest.Run(t, h, api.Do.InviteUser, apitest.AsOperator(org), api.NewUser{Email: "ann@acme.example"}) // the place is free
+	apitest.Run(t, h, api.Do.InviteUser, apitest.AsOperator(org), api.NewUser{Email: "ann@acme.example"}) // the first invitation has expired, so the address is free
 }
 
-// Pages of people by what follows from the facts: each person who passes, once, whatever the size of a page.
+// Filtering by team and role lists each matching user exactly once, for every page size.
 func TestListUsers_filtersByTeamAndRole(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")

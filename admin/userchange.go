@@ -11,8 +11,9 @@ import (
 	"domicile/internal/api"
 )
 
-// updateUser changes a person's name and address. Errors: KindInvalid with the field, KindNotFound, KindForbidden for an owner; KindConflict
-// for people whom the identity provider manages, and where the address is somebody else's.
+// updateUser changes a user's display name, email address or active state. The error is KindForbidden if the user is an
+// owner whom the caller may not change. It is KindConflict if the identity provider manages the user or the address
+// belongs to another user.
 func (s *Service) updateUser(ctx context.Context, call api.Call, in api.Patch[api.UserChange]) (api.UserWithGroups, error) {
 	id := directory.ResourceID(call.ID)
 	err := s.Change(ctx, call, func(_ *state.View, o *state.Organization) error {
@@ -40,11 +41,11 @@ func (s *Service) updateUser(ctx context.Context, call api.Call, in api.Patch[ap
 	return s.getUser(ctx, call, api.None{})
 }
 
-// buildUserChange returns the command that gives a user the name and the address that were chosen.
+// buildUserChange validates a requested change to a user and returns the command that applies it.
 func (s *Service) buildUserChange(o *state.Organization, call api.Call, u *directory.User, in *api.UserChange) (command.Payload, error) {
 	name, address := strings.TrimSpace(in.DisplayName), strings.TrimSpace(in.Email)
 	emailChanged := directory.Fold(address) != u.Email()
-	if emailChanged && directory.Fold(name) == u.Email() { // there was no other name
+	if emailChanged && directory.Fold(name) == u.Email() { // the display name was just the old address
 		name = address
 	}
 	if emailChanged {
@@ -74,11 +75,11 @@ func (s *Service) buildUserChange(o *state.Organization, call api.Call, u *direc
 	if err := s.access.CheckCanChangeEmail(o, call, u); err != nil {
 		return nil, err
 	}
-	if err := s.access.CheckNotLastOwner(o, call, u.ID); err != nil { // a slip would lock everybody out
+	if err := s.access.CheckNotLastOwner(o, call, u.ID); err != nil { // a typo in the last owner's address would leave no owner who can sign in
 		return nil, err
 	}
 	next.Emails, next.Attributes = []string{directory.Fold(address)}, directory.WithEmail(next.Attributes, address)
-	if u.Source == directory.SourceInvited || directory.EmailDomain(u.UserName) != "" { // people are called by their address
+	if u.Source == directory.SourceInvited || directory.EmailDomain(u.UserName) != "" { // the userName follows the email address
 		next.UserName, next.UserNameKey = address, next.Emails[0]
 		next.Attributes, _ = directory.ReplaceUserName(next.Attributes, address)
 	}

@@ -12,7 +12,7 @@ import (
 	"domicile/scim/schema"
 )
 
-// parseUserPatch is a patch of a user, as it comes over the API.
+// parseUserPatch parses a JSON patch of a user.
 func parseUserPatch(t *testing.T, text string) (patch api.Patch[api.UserChange]) {
 	t.Helper()
 	if err := patch.UnmarshalJSON([]byte(text)); err != nil {
@@ -21,7 +21,7 @@ func parseUserPatch(t *testing.T, text string) (patch api.Patch[api.UserChange])
 	return patch
 }
 
-// The address of an invited person is also their user name, and their name where nobody gave them one.
+// An invited user's userName follows the email address. So does the display name, unless one was set explicitly.
 func TestUpdateUser_changesEmail(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
@@ -76,7 +76,7 @@ func TestUpdateUser_rejectsInvalidEmailChanges(t *testing.T) {
 	apitest.Run(t, h, api.Do.UpdateUser, callWithAuthority(api.Owner, org, boss), parseUserPatch(t, `{"email":"chief@acme.example"}`))
 }
 
-// Of several who want one address at the same time one gets it.
+// If several users concurrently change to the same email address, exactly one succeeds.
 func TestUpdateUser_oneConcurrentEmailChangeWins(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")

@@ -12,11 +12,11 @@ import (
 	"domicile/internal/collections"
 )
 
-// maxSorted bounds the users that are looked up and sorted for a page. Where more pass, they are found by going through all in their order:
-// among so many a page is full soon.
+// maxSorted limits how many matching users are collected and sorted for one page. If more users match, it is cheaper to
+// scan all users in name order, because a page fills up quickly.
 const maxSorted = 2000
 
-// listUsersByName returns a page of users by name.
+// listUsersByName returns a page of users sorted by name.
 func (s *Service) listUsersByName(call api.Call, o *state.Organization, q *userQuery, size int, after string) (api.Users, error) {
 	name, number, _ := strings.Cut(after, "\x00")
 	_, last, ok := directory.ParsePair(number)
@@ -51,7 +51,8 @@ func (s *Service) listUsersByName(call api.Call, o *state.Organization, q *userQ
 	return found, nil
 }
 
-// collectMatchingUsers returns those that pass by name, or some of them where there are more than maxSorted.
+// collectMatchingUsers returns the matching users sorted by name. If more than maxSorted users match, it returns
+// maxSorted+1 of them, unsorted.
 func (s *Service) collectMatchingUsers(o *state.Organization, q *userQuery, matches func(*directory.User) bool) ([]*directory.User, error) {
 	rows, _, err := s.usersAfter(o, q, "")
 	if err != nil {

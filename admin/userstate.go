@@ -6,7 +6,8 @@ import (
 	"domicile/internal/api"
 )
 
-// checkCanSetActive returns an error unless the caller may activate or deactivate a user whom no identity provider manages.
+// checkCanSetActive returns an error unless the caller may activate or deactivate u, who must not be managed by an
+// identity provider.
 func (s *Service) checkCanSetActive(o *state.Organization, call api.Call, u *directory.User, emailChanged bool) error {
 	switch {
 	case !call.Authority.AtLeast(api.Owner):
@@ -18,7 +19,7 @@ func (s *Service) checkCanSetActive(o *state.Organization, call api.Call, u *dir
 	case u.Active:
 		return s.access.CheckNotLastOwner(o, call, u.ID)
 	}
-	// A second record with the same address would let the person in despite the identity provider.
+	// Activating a second user with the same address would bypass the identity provider's deactivation.
 	for other := range o.UsersByEmail(u.Email()) {
 		if !other.Active && isManagedByIdP(o, other.Source) {
 			return directory.Errorf(directory.KindConflict, "active", "the identity provider deactivated %s, who has this address: activate them there", other.UserName)

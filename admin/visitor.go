@@ -15,12 +15,12 @@ import (
 )
 
 const (
-	// EnterPath is where links lead that open a browser; the secret follows.
+	// EnterPath is the URL path prefix of console links and setup links. The link's secret follows it.
 	EnterPath = "/enter/"
 
-	// linkSessionLifetime is how long a browser stays open after its link was followed.
+	// linkSessionLifetime is how long a browser stays signed in after it opened a link.
 	linkSessionLifetime = 12 * time.Hour
-	// maxCredentialLength bounds what is looked at of a stranger's secret or cookie.
+	// maxCredentialLength limits the length of a secret or cookie from an unauthenticated client.
 	maxCredentialLength = 400
 )
 
@@ -28,7 +28,8 @@ func (s *Service) linkURL(secret string) api.Secret {
 	return api.Secret(s.deps.Region.Origin() + EnterPath + secret)
 }
 
-// CallerByKey says as what a program uses the console that brings a key. Errors: KindUnauthenticated, KindUnavailable.
+// CallerByKey authenticates an API key and returns its caller. The error is KindUnauthenticated if the key is not
+// valid.
 func (s *Service) CallerByKey(ctx context.Context, secret, ip string) (api.Caller, error) {
 	key, err := s.findKeyBySecret(ctx, secret)
 	if err != nil {
@@ -41,7 +42,8 @@ func (s *Service) CallerByKey(ctx context.Context, secret, ip string) (api.Calle
 	return newKeyCaller(key), nil
 }
 
-// CallerByCookie says as what a browser uses the console that a link opened. Errors: KindUnauthenticated, KindUnavailable.
+// CallerByCookie authenticates the cookie of a browser that opened a link and returns its caller. The error is
+// KindUnauthenticated if the cookie is not valid.
 func (s *Service) CallerByCookie(ctx context.Context, cookie, ip string) (api.Caller, error) {
 	if len(cookie) > maxCredentialLength {
 		return api.Caller{}, invalidKeyError()
@@ -51,7 +53,7 @@ func (s *Service) CallerByCookie(ctx context.Context, cookie, ip string) (api.Ca
 		return api.Caller{}, invalidKeyError()
 	}
 	expiry := binary.BigEndian.Uint64(payload[len(directory.Hash{}):])
-	if uint64(s.deps.Now().Unix()) >= expiry { //nolint:gosec // after 1970
+	if uint64(s.deps.Now().Unix()) >= expiry { // the time is after 1970
 		return api.Caller{}, invalidKeyError()
 	}
 	key, err := s.findKeyByHash(ctx, directory.Hash(payload[:len(directory.Hash{})]))
@@ -68,8 +70,8 @@ func (s *Service) recordKeyUse(key *directory.Key, ip string) {
 	}
 }
 
-// newKeyCaller returns the caller that a key stands for: a program, the browser that opened a console link, or the guest of a set-up link.
-// The guest may also read the organization's name.
+// newKeyCaller returns the caller that a key represents: an API client, a browser that opened a console link, or a
+// guest with a setup link. Guests also get permission to read the organization's name.
 func newKeyCaller(key *directory.Key) api.Caller {
 	caller := api.Caller{
 		Actor: directory.ActorKeyPrefix + string(key.ID), Name: key.Name, Authority: api.Operator, Organization: string(key.Organization),
@@ -88,7 +90,8 @@ func newKeyCaller(key *directory.Key) api.Caller {
 	return caller
 }
 
-// findKeyBySecret finds the key with a secret. What does not look like one of this region is refused without asking the ledger.
+// findKeyBySecret returns the key with the given secret. A secret that does not have this region's format is rejected
+// without reading the ledger.
 func (s *Service) findKeyBySecret(ctx context.Context, secret string) (*directory.Key, error) {
 	rest, ours := strings.CutPrefix(secret, "dom_"+s.deps.Region.ID+"_")
 	if !ours || len(secret) > maxCredentialLength || !strings.HasPrefix(rest, "key_") && !strings.HasPrefix(rest, "link_") {
@@ -97,8 +100,8 @@ func (s *Service) findKeyBySecret(ctx context.Context, secret string) (*director
 	return s.findKeyByHash(ctx, seal.HashToken(secret))
 }
 
-// findKeyByHash finds a key that is good now, in this node's memory. Only where it is not there it costs a confirmed view: it may have been made
-// on another node a moment ago.
+// findKeyByHash returns the unexpired key with the given hash. It checks the local view first. Only if that fails does
+// it take a more expensive confirmed view, because the key may just have been created on another node.
 func (s *Service) findKeyByHash(ctx context.Context, hash directory.Hash) (*directory.Key, error) {
 	now := directory.Time(s.deps.Now().UnixMicro())
 	for _, freshness := range []state.Freshness{state.Local(), state.Confirmed()} {
@@ -117,14 +120,15 @@ func invalidKeyError() error {
 	return directory.Errorf(directory.KindUnauthenticated, "", "this is no key of the region, or it was revoked, or its time is over")
 }
 
-// Link is what a link that opens a browser is for.
+// Link describes a console link or a setup link.
 type Link struct {
-	Once         bool   // the link opens the console for one browser, with the rights of the person who made the link
-	Organization string // slug of the one that a guest sets up; "" for the region
+	Once         bool   // true for a console link, which opens the console in one browser with its creator's permissions
+	Organization string // slug of the organization that a guest sets up; "" for the region
 	Caller       api.Caller
 }
 
-// FindLink finds a link by its secret and changes nothing. Errors: KindUnauthenticated, KindUnavailable.
+// FindLink looks up a link by its secret without redeeming it. The error is KindUnauthenticated if the link is not
+// valid.
 func (s *Service) FindLink(ctx context.Context, secret string) (Link, error) {
 	link, _, err := s.findLink(ctx, secret)
 	return link, err
@@ -150,8 +154,9 @@ func (s *Service) findLink(ctx context.Context, secret string) (Link, *directory
 	return link, key, nil
 }
 
-// RedeemLink follows a link and returns the cookie of the browser that it opens, and how long that is good. Errors: KindUnauthenticated,
-// KindReplayed for one that opens once and did, KindUnavailable.
+// RedeemLink opens a link and returns a session cookie for the browser, along with the cookie's lifetime. The error is
+// KindUnauthenticated if the link is not valid, and KindReplayed if another request has just redeemed the same
+// single-use link.
 func (s *Service) RedeemLink(ctx context.Context, secret string) (link Link, cookie string, lifetime time.Duration, err error) {
 	link, key, err := s.findLink(ctx, secret)
 	if err != nil {
@@ -168,6 +173,6 @@ func (s *Service) RedeemLink(ctx context.Context, secret string) (link Link, coo
 	if !link.Once && key.Expires.UTC().Before(expiry) {
 		expiry = key.Expires.UTC()
 	}
-	payload := binary.BigEndian.AppendUint64(slices.Clone(key.Hash[:]), uint64(expiry.Unix())) //nolint:gosec // after 1970
+	payload := binary.BigEndian.AppendUint64(slices.Clone(key.Hash[:]), uint64(expiry.Unix())) // the time is after 1970
 	return link, s.cookies.SealText(payload, nil), expiry.Sub(now), nil
 }

@@ -11,7 +11,7 @@ import (
 // Code is an error code of RFC 6749 §4.1.2.1 and §5.2, RFC 6750 §3.1, RFC 7009 §2.2.1 and OpenID Connect Core §3.1.2.6.
 type Code string
 
-// The codes.
+// Error codes that the authorization servers return.
 const (
 	CodeInvalidRequest      Code = "invalid_request"
 	CodeInvalidClient       Code = "invalid_client"
@@ -33,8 +33,8 @@ const (
 type Error struct {
 	Code   Code
 	Detail string // a sentence for the client's developer; printable ASCII without quotation marks and backslashes
-	// Redirect is where the browser takes the error. Empty: the redirect URI is not known to be the client's own, so the person has
-	// to be told (RFC 6749 §4.1.2.1).
+	// Redirect is the URL to which the browser is sent with the error. It is empty if the redirect URI is not known to
+	// belong to the client, in which case the error must be shown to the user (RFC 6749 §4.1.2.1).
 	Redirect string
 }
 
@@ -46,7 +46,7 @@ func NewError(code Code, format string, args ...any) *Error {
 	return &Error{Code: code, Detail: strings.Map(sanitizeRune, fmt.Sprintf(format, args...))}
 }
 
-// sanitizeRune keeps what an error_description may hold.
+// sanitizeRune replaces characters that are not allowed in an error_description.
 func sanitizeRune(r rune) rune {
 	switch {
 	case r == '"' || r == '\\':
@@ -57,7 +57,7 @@ func sanitizeRune(r rune) rune {
 	return r
 }
 
-// Outcome names an error in metrics; nil is "ok".
+// Outcome returns the metric label for err, or "ok" if err is nil.
 func Outcome(err error) string {
 	if err == nil {
 		return "ok"

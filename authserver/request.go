@@ -7,13 +7,13 @@ import (
 	"strings"
 )
 
-// Request is a client's form post, not yet validated.
+// Request is a client's form POST request before validation.
 type Request struct {
-	Authorization string     // the header
-	Form          url.Values // of the body alone: credentials must not be in an address (RFC 6749 §2.3.1)
+	Authorization string     // value of the Authorization header
+	Form          url.Values // body parameters only; credentials must not be in the URL (RFC 6749 §2.3.1)
 }
 
-// RejectDuplicates refuses repeated parameters (RFC 6749 §3.1, §3.2).
+// RejectDuplicates returns an error if a parameter occurs more than once (RFC 6749 §3.1, §3.2).
 func RejectDuplicates(values url.Values) error {
 	for name, list := range values {
 		if len(list) > 1 {
@@ -23,8 +23,8 @@ func RejectDuplicates(values url.Values) error {
 	return nil
 }
 
-// ClientCredentials returns who the client says it is: by client_secret_basic or client_secret_post (RFC 6749 §2.3.1), not both. A public client
-// has no secret.
+// ClientCredentials returns the unverified client ID and secret. A client may use either client_secret_basic or
+// client_secret_post (RFC 6749 §2.3.1), but not both. A public client has no secret.
 func (r *Request) ClientCredentials() (id, secret string, err error) {
 	formID := r.Form.Get("client_id")
 	if r.Authorization == "" {
@@ -42,13 +42,14 @@ func (r *Request) ClientCredentials() (id, secret string, err error) {
 	return id, secret, nil
 }
 
-// NewInvalidClientError refuses a client without saying what was wrong: it learns only that it failed.
+// NewInvalidClientError returns the error for a failed client authentication. It deliberately does not reveal whether
+// the ID or the secret was wrong.
 func NewInvalidClientError() *Error {
 	return NewError(CodeInvalidClient, "the client's id or secret is not accepted")
 }
 
-// parseBasicAuth reads an Authorization header (RFC 7617) whose parts are form-encoded (RFC 6749 §2.3.1). Our ids and secrets read the same
-// encoded or not, so clients that forget to encode are served.
+// parseBasicAuth parses an Authorization header (RFC 7617) whose parts are form-encoded (RFC 6749 §2.3.1). Encoding
+// does not change our IDs and secrets, so clients that forget to encode them still work.
 func parseBasicAuth(authorization string) (id, secret string, ok bool) {
 	scheme, encoded, _ := strings.Cut(authorization, " ")
 	raw, err := base64.StdEncoding.DecodeString(strings.TrimSpace(encoded))

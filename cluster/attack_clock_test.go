@@ -17,14 +17,14 @@ import (
 
 const clockSkew = 90 * time.Second
 
-// skewedCluster is a cluster of three whose clocks can be put wrong.
+// skewedCluster is a three-node cluster whose clocks can be skewed.
 type skewedCluster struct {
 	*clustertest.Cluster
-	skew [3]atomic.Int64 // that a node's clock is ahead, nanoseconds
+	skew [3]atomic.Int64 // how far each node's clock is ahead, in nanoseconds
 	logs [3]safeBuffer
 }
 
-// newSkewedCluster starts all three with clocks that are wrong by as much, which none of them can notice.
+// newSkewedCluster starts three nodes with the same clock skew, which none of them can detect.
 func newSkewedCluster(t *testing.T, skew time.Duration) *skewedCluster {
 	w := new(skewedCluster)
 	for i := range w.skew {
@@ -38,10 +38,11 @@ func newSkewedCluster(t *testing.T, skew time.Duration) *skewedCluster {
 	return w
 }
 
-// otherNodes are the nodes besides one.
+// otherNodes returns the two nodes other than the given one.
 func otherNodes(node int) []int { return []int{(node + 1) % 3, (node + 2) % 3} }
 
-// awaitOffset waits until a node's metric and its status say how far the ledger's time is ahead of its clock.
+// awaitOffset waits until a node's metric and status both report the expected offset between the ledger's time and its
+// clock.
 func (w *skewedCluster) awaitOffset(t *testing.T, node int, want time.Duration) {
 	t.Helper()
 	clustertest.Eventually(t, "the offset of "+w.Name(node)+" is "+want.String(), func() bool {
@@ -50,7 +51,7 @@ func (w *skewedCluster) awaitOffset(t *testing.T, node int, want time.Duration) 
 	}, func() any { return metricValue(t, w.Node(node), "domicile_cluster_clock_offset_seconds") })
 }
 
-// awaitWarning waits until a node's log says it.
+// awaitWarning waits until a node has logged the clock skew warning.
 func (w *skewedCluster) awaitWarning(t *testing.T, node int) {
 	t.Helper()
 	clustertest.Eventually(t, "the log of "+w.Name(node)+" says so", w.hasWarned(node), nil)
@@ -62,7 +63,8 @@ func (w *skewedCluster) hasWarned(node int) func() bool {
 	}
 }
 
-// checkServing shows that the region goes on as ever on all nodes, for which clock is wrong they cannot know, and returns the ledger's time.
+// checkServing checks that all nodes stay ready and accept writes, since they cannot know which clock is wrong. It
+// returns the ledger's time.
 func (w *skewedCluster) checkServing(t *testing.T, number int) (at directory.Time) {
 	t.Helper()
 	for node := range w.skew {
@@ -74,7 +76,7 @@ func (w *skewedCluster) checkServing(t *testing.T, number int) (at directory.Tim
 	return at
 }
 
-// A follower whose clock is 90 seconds off says so, and it alone.
+// A follower whose clock is off by 90 seconds reports the skew, and no other node does.
 func TestAttack60_follower(t *testing.T) {
 	for name, skew := range map[string]time.Duration{"behind": -clockSkew, "ahead": clockSkew} {
 		t.Run(name, func(t *testing.T) {
@@ -97,8 +99,8 @@ func TestAttack60_follower(t *testing.T) {
 	}
 }
 
-// The ledger's time is the leader's. Where that is 90 seconds off, both others say so, and the region goes on. Another leader puts
-// it right, but for what has passed in the ledger already: its time never goes back.
+// The ledger uses the leader's clock. If that clock is off by 90 seconds, both followers report the skew and the region
+// keeps working. A new leader corrects the time, except that the ledger's time never goes backwards.
 func TestAttack60_leader(t *testing.T) {
 	t.Run("behind", func(t *testing.T) {
 		w := newSkewedCluster(t, -clockSkew)
@@ -134,7 +136,7 @@ func TestAttack60_leader(t *testing.T) {
 	})
 }
 
-// replaceLeader puts another node in the leader's place.
+// replaceLeader transfers leadership to another node.
 func (w *skewedCluster) replaceLeader(t *testing.T, leader int) {
 	t.Helper()
 	if w.Leader() != leader {
@@ -147,7 +149,7 @@ func (w *skewedCluster) replaceLeader(t *testing.T, leader int) {
 	w.WaitReady()
 }
 
-// safeBuffer is a buffer that several goroutines write to.
+// safeBuffer is a buffer that is safe for concurrent use.
 type safeBuffer struct {
 	mu     sync.Mutex
 	buffer bytes.Buffer

@@ -8,31 +8,36 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// backlog weighs what a snapshot would save against what it costs. A node that starts applies again, before it answers, whatever the newest
-// snapshot lacks. Both are times that the node has measured, so they follow the machine, its disk, and what the commands do.
+// backlog decides when to take a snapshot. At startup, a node must replay all entries after its latest snapshot before
+// it serves requests. backlog compares that replay time with the time it takes to write a snapshot. Both times are
+// measured, so they reflect the machine, its disk and the workload.
 type backlog struct {
-	applyTime   atomic.Int64 // nanoseconds spent on applying since the start
-	coveredTime atomic.Int64 // of those, on what the newest snapshot holds
-	cost        atomic.Int64 // nanoseconds that writing the newest took; until one is written, those that reading one took
+	applyTime   atomic.Int64 // nanoseconds spent applying entries since startup
+	coveredTime atomic.Int64 // the part of applyTime that the latest snapshot covers
+	cost        atomic.Int64 // nanoseconds it took to write or restore the latest snapshot
 
-	lastApplyTime time.Duration // applying, when due was asked last
-	idleChecks    int           // how often in a row it was asked of a quiet node
+	lastApplyTime time.Duration // applyTime at the previous call of isSnapshotDue
+	idleChecks    int           // number of consecutive calls that found the node idle
 
 	stopped <-chan struct{} // closed when the node stops
 }
 
 const (
-	// snapshotCostRatio: a busy node takes a snapshot once applying has taken so many times what a snapshot costs, which bounds what it spends on
-	// them. A quiet one has the time, and takes it when the next start would be longer by this part of the cost.
+	// snapshotCostRatio sets the thresholds for taking a snapshot. A busy node takes one when the replay time reaches
+	// the snapshot cost multiplied by this ratio, which limits the time spent on snapshots. An idle node takes one when
+	// the replay time reaches the cost divided by this ratio.
 	snapshotCostRatio = 4
-	// idleRatio: a node is quiet while applying takes less than this part of the time, and that for so many intervals.
+	// A node is idle if it spends less than 1/idleRatio of its time applying entries for idleIntervals consecutive
+	// intervals.
 	idleRatio     = 500
 	idleIntervals = 2
-	// maxSnapshotCost is what a snapshot counts at most: a disk that hung once says little of the next time.
+	// maxSnapshotCost caps the measured cost, because a single disk stall does not predict the cost of the next
+	// snapshot.
 	maxSnapshotCost = 15 * time.Second
 )
 
-// isSnapshotDue reports whether to take a snapshot. It is asked once an interval; least is what a snapshot counts at least.
+// isSnapshotDue reports whether to take a snapshot. It must be called once per interval. minCost is the minimum cost to
+// assume for a snapshot.
 func (b *backlog) isSnapshotDue(interval, minCost time.Duration) bool {
 	applyTime := time.Duration(b.applyTime.Load())
 	if b.idleChecks++; applyTime-b.lastApplyTime >= interval/idleRatio {
@@ -44,7 +49,7 @@ func (b *backlog) isSnapshotDue(interval, minCost time.Duration) bool {
 	return replayTime >= cost*snapshotCostRatio || b.idleChecks >= idleIntervals && replayTime >= cost/snapshotCostRatio
 }
 
-// timedFSM measures for a backlog.
+// timedFSM records in a backlog how long it takes to apply entries and to write and restore snapshots.
 type timedFSM struct {
 	restoringFSM
 	backlog *backlog
@@ -79,7 +84,7 @@ func (f timedFSM) Snapshot() (raft.FSMSnapshot, error) {
 type timedSnapshot struct {
 	raft.FSMSnapshot
 	backlog   *backlog
-	applyTime int64 // what it holds took so long
+	applyTime int64 // backlog.applyTime when the snapshot was taken
 }
 
 // Persist implements raft.FSMSnapshot.
@@ -105,11 +110,12 @@ type throttledSink struct {
 // Write implements io.Writer.
 func (s throttledSink) Write(p []byte) (int, error) { return s.throttled.Write(p) }
 
-// throttledWriter rests twice as long as it and its caller work, so that requests hardly notice them, unless the node stops.
+// throttledWriter sleeps after each write for twice as long as the write and its preparation took, so that it barely
+// slows down requests. It stops sleeping when the node stops.
 type throttledWriter struct {
 	writer    io.Writer
 	stopped   <-chan struct{}
-	workStart time.Time // to work, after a rest
+	workStart time.Time // when the last sleep ended
 	workTime  time.Duration
 }
 

@@ -20,14 +20,15 @@ import (
 	"domicile/internal/seal"
 )
 
-// maxInFlight is how many raft entries may be under way at once. While one is, commands gather for the next: every entry costs flushes, and copies
-// of trees on every node. Another begins only when what waits fills one.
+// maxInFlight is the maximum number of Raft entries in flight. While one entry is in flight, commands accumulate for
+// the next one, because every entry costs disk flushes and tree copies on every node. An additional entry is started
+// only if enough commands are queued to fill it.
 const maxInFlight = 4
 
-// Why a command was not put through here. All but errBusy pass when leadership has settled: the node that received the
-// request tries again, with the same request id.
+// Errors for a command that this node could not commit. After errNotLeader or errUnknown, the node that received the
+// request retries it with the same request ID once there is a leader. errBusy and errLate are not retried.
 var (
-	errNotLeader = errors.New("this node does not lead") // certainly not applied
+	errNotLeader = errors.New("this node does not lead") // the command was definitely not applied
 	errUnknown   = errors.New("leadership was lost with the command under way")
 	errBusy      = errors.New("the leader's queue is full")
 	errLate      = errors.New("the command waited in the leader's queue for too long")
@@ -36,42 +37,42 @@ var (
 // proposal is one encoded command in the leader's queue.
 type proposal struct {
 	command   []byte
-	deadline  time.Time // nobody waits for the answer after this
+	deadline  time.Time // when the caller stops waiting for the result
 	queued    time.Time
 	span      trace.Span // nil when the trace is not sampled
 	responder responder
 }
 
-// responder takes the answer to a proposal. It must not block.
+// A responder receives the result of a proposal. Its method must not block.
 type responder interface {
 	respond(result command.Result, err error)
 }
 
-// batcher turns commands into raft entries: it closes an entry at its bounds, or at once when nothing is under way, so
-// that a lone write never waits for company and many writes share flushes.
+// batcher groups commands into Raft entries. It submits an entry when the entry is full, or immediately if no other
+// entry is in flight. A single write therefore never waits for others, and concurrent writes share disk flushes.
 type batcher struct {
 	raft          *raft.Raft
 	identity      seal.Identity
 	limits        Limits
 	now           func() time.Time
-	appliedTime   func() directory.Time // newest stamp in the state
-	checkWritable func() error          // why this node takes no writes, or nil
+	appliedTime   func() directory.Time // returns the latest timestamp in the state
+	checkWritable func() error          // returns an error if this node cannot accept writes
 	transfers     *raftfix.TransferWatch
 	logger        *slog.Logger
 	metrics       *metrics
 
-	wake          chan struct{} // of capacity 1
-	inFlight      atomic.Int64  // entries
-	pending       atomic.Int64  // commands taken on and not answered
-	lastTimestamp atomic.Int64  // newest stamp given
+	wake          chan struct{} // capacity 1
+	inFlight      atomic.Int64  // number of entries in flight
+	pending       atomic.Int64  // number of accepted commands without a result yet
+	lastTimestamp atomic.Int64  // latest timestamp assigned to an entry
 
 	mu     sync.Mutex
 	queue  []*proposal // guarded by mu
-	bytes  int         // of the queue; guarded by mu
+	bytes  int         // total size of the queued commands; guarded by mu
 	closed bool        // guarded by mu
 }
 
-// enqueue takes a command on. Its answer comes through p.answer, unless put returns an error.
+// enqueue adds a command to the queue. Unless it returns an error, the result is delivered to p.responder.
 func (b *batcher) enqueue(p *proposal) error {
 	if err := b.checkWritable(); err != nil {
 		return err
@@ -102,7 +103,7 @@ func (b *batcher) signal() {
 	}
 }
 
-// canPropose reports whether an entry may begin beside those under way.
+// canPropose reports whether another entry may be started, given the entries already in flight.
 func (b *batcher) canPropose() bool {
 	switch inFlight := b.inFlight.Load(); {
 	case inFlight == 0:
@@ -115,8 +116,8 @@ func (b *batcher) canPropose() bool {
 	return len(b.queue) >= command.MaxEntryCommands || b.bytes >= command.MaxEntryBytes
 }
 
-// run proposes until ctx ends, then answers what is left. Entries under way are answered by their own goroutines, which
-// ctx ends too.
+// run proposes entries until ctx is done, and then fails the commands that are still queued. Each entry in flight has
+// its own goroutine that delivers the results and also stops when ctx is done.
 func (b *batcher) run(ctx context.Context) {
 	var entries sync.WaitGroup
 	defer entries.Wait()
@@ -143,7 +144,8 @@ func (b *batcher) run(ctx context.Context) {
 	}
 }
 
-// nextBatch removes the next entry's commands from the queue. A command larger than an entry travels alone.
+// nextBatch removes the commands for the next entry from the queue. A command that exceeds the entry size limit gets an
+// entry of its own.
 func (b *batcher) nextBatch() []*proposal {
 	now := time.Now()
 	b.mu.Lock()
@@ -189,20 +191,20 @@ func (b *batcher) encode(batch []*proposal) []byte {
 	return entry.Encode()
 }
 
-// assignTimestamp gives the next entry its time: the clock, but always after every earlier entry, this leader's and its
-// predecessors'. Only run calls it.
+// assignTimestamp returns the timestamp for the next entry. It is the current time, adjusted to be later than every
+// earlier entry, including those of previous leaders. It must only be called from run.
 func (b *batcher) assignTimestamp() directory.Time {
 	at := b.ledgerTime()
 	b.lastTimestamp.Store(int64(at))
 	return at
 }
 
-// ledgerTime is the ledger's time as this node would stamp it now.
+// ledgerTime returns the timestamp that this node would assign to an entry now.
 func (b *batcher) ledgerTime() directory.Time {
 	return max(directory.Time(b.now().UnixMicro()), directory.Time(b.lastTimestamp.Load())+1, b.appliedTime()+1)
 }
 
-// deliverResults answers the commands of one entry.
+// deliverResults waits for an entry to be applied and delivers the result of each of its commands.
 func (b *batcher) deliverResults(ctx context.Context, batch []*proposal, future raft.ApplyFuture) {
 	err := await(ctx, future)
 	b.transfers.Observe(err, b.raft.CurrentTerm())
@@ -212,7 +214,7 @@ func (b *batcher) deliverResults(ctx context.Context, batch []*proposal, future 
 	}
 	applied, ok := future.Response().(fsm.Applied)
 	if !ok || applied.Err != nil || len(applied.Results) != len(batch) {
-		b.failBatch(batch, errors.Join(errUnknown, applied.Err)) // the state machine has stopped, and the node with it
+		b.failBatch(batch, errors.Join(errUnknown, applied.Err)) // The state machine has halted, so the node is stopping.
 		return
 	}
 	for i, p := range batch {
@@ -220,7 +222,7 @@ func (b *batcher) deliverResults(ctx context.Context, batch []*proposal, future 
 	}
 }
 
-// failBatch answers a whole entry. If it may be applied yet, the request ids make trying again safe.
+// failBatch fails all commands of an entry. The entry may still be applied, but request IDs make it safe to retry.
 func (b *batcher) failBatch(batch []*proposal, err error) {
 	kind := errUnknown
 	if errors.Is(err, raft.ErrNotLeader) || errors.Is(err, raft.ErrLeadershipTransferInProgress) {
@@ -236,14 +238,14 @@ func (b *batcher) reply(p *proposal, result command.Result, err error) {
 		if err != nil {
 			p.span.RecordError(err)
 		}
-		p.span.SetAttributes(attribute.Int64("domicile.seq", int64(result.Seq))) //nolint:gosec // a count
+		p.span.SetAttributes(attribute.Int64("domicile.seq", int64(result.Seq)))
 		p.span.End()
 	}
 	p.responder.respond(result, err)
 	b.pending.Add(-1)
 }
 
-// close answers what is still in the queue when the node stops.
+// close fails the commands that are still queued when the node stops.
 func (b *batcher) close() {
 	b.mu.Lock()
 	b.closed = true

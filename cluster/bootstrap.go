@@ -32,7 +32,8 @@ type BootstrapCheck struct {
 	blocked   error     // see Err
 }
 
-// Err returns the objection, of this node or of a seed, that alone keeps the region from bootstrapping; otherwise nil.
+// Err returns the objection of this node or of a seed if it is the only thing that prevents the bootstrap. Otherwise it
+// returns nil.
 func (c *BootstrapCheck) Err() error {
 	if c == nil {
 		return nil
@@ -42,7 +43,7 @@ func (c *BootstrapCheck) Err() error {
 	return c.blocked
 }
 
-// run calls Check if that is due, and returns its last result.
+// run calls Check unless it was called within Interval, and returns its latest result.
 func (c *BootstrapCheck) run(ctx context.Context) error {
 	if c == nil {
 		return nil
@@ -79,7 +80,7 @@ func (c *BootstrapCheck) helloError() error {
 	return nil
 }
 
-// setBlocked sets the result of Err, and logs when the region becomes blocked.
+// setBlocked sets the result of Err, and logs an error when the bootstrap becomes blocked.
 func (c *BootstrapCheck) setBlocked(blocked error, logger *slog.Logger) {
 	if c == nil {
 		return

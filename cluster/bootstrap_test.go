@@ -59,7 +59,7 @@ func TestBootstrap_oneObjectionStopsAllFounders(t *testing.T) {
 	}
 }
 
-// The founder without a check stands for one of an earlier release.
+// The founder without a check represents a node of an earlier release.
 func TestBootstrap_waitsForASlowCheck(t *testing.T) {
 	var calls atomic.Int64
 	slow := &cluster.BootstrapCheck{Check: func(ctx context.Context) error {

@@ -12,10 +12,12 @@ import (
 	"domicile/fsm/command"
 )
 
-// From level 9 on, the ledger keeps a running checksum of its entries. A node records it for each index, and compares it with
-// the leader's whenever it confirms a read. Indexes are compared, not seqs, because a node that differs may count differently.
+// Starting at level 9, the ledger keeps a running checksum of its entries. A node records the checksum for each log
+// index, and compares it with the leader's whenever it confirms a read. Nodes compare by index rather than by seq,
+// because a diverged node may assign different seqs.
 
-// hasChecksum reports whether the ledger keeps a running checksum, which also means that all members know the calls for it.
+// hasChecksum reports whether the ledger keeps a running checksum. If it does, all nodes also support the checksum
+// calls.
 func (n *Node) hasChecksum() bool { return n.fsm.View().Level() >= command.NinthLevel }
 
 // appendMarker appends an entry without commands. Unlike raft's barrier, it reaches the state machine, so it gives all nodes an
@@ -28,7 +30,8 @@ func requestsComparison(log *raft.Log) bool {
 	return log.Type == raft.LogCommand && len(log.Data) == 0 && len(log.Extensions) > 0
 }
 
-// checkpoint returns what this node, as the leader, gives others to compare with. It is zero below level 9.
+// checkpoint returns the latest checkpoint, which the leader sends to other nodes for comparison. It is zero below
+// level 9.
 func (n *Node) checkpoint() agreement.Checkpoint {
 	if !n.hasChecksum() {
 		return agreement.Checkpoint{}
@@ -36,7 +39,8 @@ func (n *Node) checkpoint() agreement.Checkpoint {
 	return n.divergence.history.Latest()
 }
 
-// verifyChecksum waits until this node has reached the leader's checkpoint, and returns an error if its own checksum differs there.
+// verifyChecksum waits until this node has reached the leader's checkpoint, and returns an error if its own checksum at
+// that index differs.
 func (n *Node) verifyChecksum(ctx context.Context, leader agreement.Checkpoint) error {
 	if leader.Index == 0 {
 		return nil
@@ -109,7 +113,7 @@ func (f recordingFSM) Restore(in io.ReadCloser) error {
 	return nil
 }
 
-// indexedSnapshots passes the index of a snapshot to FSM.Restore, which raft gives only the data.
+// indexedSnapshots makes the index of a snapshot available to FSM.Restore. Raft itself passes only the data.
 type indexedSnapshots struct{ raft.SnapshotStore }
 
 type indexedSnapshot struct {

@@ -12,7 +12,7 @@ import (
 	"domicile/fsm/state"
 )
 
-// propose writes through a node and fails the test when the write fails.
+// propose proposes a command on a node, and fails the test on error.
 func propose(t *testing.T, node *cluster.Node, c command.Command) command.Result {
 	t.Helper()
 	result, err := node.Propose(t.Context(), c)
@@ -22,7 +22,6 @@ func propose(t *testing.T, node *cluster.Node, c command.Command) command.Result
 	return result
 }
 
-// confirmedView returns a confirmed view.
 func confirmedView(t *testing.T, node *cluster.Node) *state.View {
 	t.Helper()
 	view, err := node.View(t.Context(), state.Confirmed())
@@ -32,7 +31,7 @@ func confirmedView(t *testing.T, node *cluster.Node) *state.View {
 	return view
 }
 
-// hasOrganization reports whether a confirmed view of a node holds the organization.
+// hasOrganization reports whether a confirmed view on node contains the organization with the given number.
 func hasOrganization(t *testing.T, node *cluster.Node, number int) bool {
 	t.Helper()
 	_, ok := confirmedView(t, node).Organization(clustertest.CreateOrganization(number).Organization)

@@ -16,25 +16,27 @@ import (
 	"domicile/internal/pause"
 )
 
-// The running checksum cannot see differences that are older than itself, or equal entries that were applied differently. So the
-// leader also appends markers at which every node computes a digest of its full state.
+// The running checksum cannot detect differences that predate it, or identical entries that were applied differently.
+// The leader therefore also appends markers at which every node computes a digest of its full state.
 
 const (
 	comparisonInterval = 24 * time.Hour
-	// comparisonRetry is the interval after a comparison in which a member had a different digest.
+	// comparisonRetry is the delay before a comparison is repeated if a node had a different digest.
 	comparisonRetry = 10 * time.Minute
 	// comparisonCheck is how often the leader checks whether a comparison is due.
 	comparisonCheck = 10 * time.Second
-	// digestInterval is the pause between two polls for the other members' digests.
+	// digestInterval is the time between polls for the digests of the other nodes.
 	digestInterval = time.Second
 )
 
-// comparisons holds the latest comparison. It is not stored, so a leader that was restarted, as in an upgrade, begins a new one.
+// comparisons holds the latest full-state comparison. It is not persisted, so a leader that was restarted, for example
+// during an upgrade, starts a new one.
 type comparisons struct {
 	release string // Snapshots of different releases may differ, and so may their digests.
-	// replayed is the end of the log at the start. The other nodes have long finished with the markers up to there.
+	// replayed is the last log index at startup. Markers up to this index are ignored, because the other nodes have
+	// already processed them.
 	replayed uint64
-	requests chan comparisonRequest // of capacity 1
+	requests chan comparisonRequest // capacity 1
 
 	mu     sync.Mutex
 	latest comparison // guarded by mu
@@ -48,10 +50,10 @@ type comparisonRequest struct {
 type comparison struct {
 	started time.Time
 	result  agreement.Checkpoint // zero while the digest is computed
-	took    time.Duration        // to compute the digest
-	// incomplete is set while a member has no digest, for example because it was restarted.
+	took    time.Duration        // time spent computing the digest
+	// incomplete is set while some node has no digest, for example because it was restarted.
 	incomplete bool
-	lastMatch  time.Time // when all members in service last had the same digest, in this comparison or an earlier one
+	lastMatch  time.Time // when all nodes in service last had the same digest, in this comparison or an earlier one
 }
 
 func (c comparison) isDue(now time.Time) bool {
@@ -59,7 +61,7 @@ func (c comparison) isDue(now time.Time) bool {
 	case !c.lastMatch.Before(c.started):
 		return elapsed >= comparisonInterval
 	case c.incomplete:
-		return elapsed >= comparisonCheck/2+5*c.took // A slower member may still be computing it.
+		return elapsed >= comparisonCheck/2+5*c.took // A slower node may still be computing its digest.
 	default:
 		return elapsed >= comparisonRetry
 	}
@@ -77,7 +79,8 @@ func (c *comparisons) update(change func(*comparison)) {
 	change(&c.latest)
 }
 
-// request starts a comparison of the view at a marker, in place of one that is waiting. Only the state machine calls it.
+// request schedules a comparison of the view at a marker, replacing any request that is still pending. Only the state
+// machine may call it.
 func (c *comparisons) request(marker *raft.Log, view *state.View) {
 	if string(marker.Extensions) != c.release || marker.Index <= c.replayed {
 		return
@@ -89,7 +92,7 @@ func (c *comparisons) request(marker *raft.Log, view *state.View) {
 	c.requests <- comparisonRequest{marker.Index, view}
 }
 
-// scheduleComparisons appends a marker whenever this node leads and a comparison is due.
+// scheduleComparisons appends a marker whenever this node is the leader and a comparison is due.
 func (n *Node) scheduleComparisons(ctx context.Context) {
 	for pause.For(ctx, comparisonCheck) == nil {
 		if term, _ := n.leadership.establishedTerm(); term == 0 || !n.hasChecksum() || n.divergence.isDisputed() ||
@@ -100,7 +103,7 @@ func (n *Node) scheduleComparisons(ctx context.Context) {
 			return m.State != directory.MemberUp || m.Version != n.comparisons.release
 		})
 		if ready {
-			_ = await(ctx, appendMarker(n.raft, n.comparisons.release)) // After an error, it is still due.
+			_ = await(ctx, appendMarker(n.raft, n.comparisons.release)) // After an error, the next iteration retries.
 		}
 	}
 }
@@ -110,7 +113,7 @@ func (n *Node) participants(ctx context.Context) []directory.Member {
 	return slices.DeleteFunc(n.surveyHealth(ctx), func(m directory.Member) bool { return m.Divergence == directory.DivergenceExcluded })
 }
 
-// runComparisons computes a digest for each request, and polls the other members until all have the same one.
+// runComparisons computes a digest for each request, and polls the other nodes until they all have the same digest.
 func (n *Node) runComparisons(ctx context.Context) {
 	var retry <-chan time.Time
 	for !n.divergence.isExcluded() {
@@ -141,7 +144,7 @@ func (n *Node) runComparisons(ctx context.Context) {
 	}
 }
 
-// pollParticipants asks every member that is not excluded for its digest.
+// pollParticipants requests the digest of every node that is not excluded.
 func (n *Node) pollParticipants(ctx context.Context) agreement.Poll {
 	participants := n.participants(ctx)
 	servers := slices.DeleteFunc(n.members.activeServers(), func(s raft.Server) bool {
@@ -150,7 +153,8 @@ func (n *Node) pollParticipants(ctx context.Context) agreement.Poll {
 	return n.pollMembers(ctx, subjectState, n.latestCheckpoint(subjectState), servers, nil)
 }
 
-// throttledDigest hashes a view with pauses, so that requests do not notice. It fails only if the node stops.
+// throttledDigest hashes a view, pausing regularly so that it does not slow down requests. It fails only if the node
+// stops.
 func throttledDigest(view *state.View, stopped <-chan struct{}) (agreement.Sum, error) {
 	hash := sha256.New()
 	err := view.WithQuiet(0).Snapshot(stoppableWriter{&throttledWriter{writer: hash, stopped: stopped, workStart: time.Now()}, stopped})

@@ -16,22 +16,24 @@ import (
 	"domicile/internal/seal"
 )
 
-// Config is what a node needs to start. Fields without "default" in their comment are required.
+// Config configures a node. A field is required unless its comment gives a default.
 type Config struct {
-	// DataDir holds node.json, the log and the snapshots; made at the first start.
+	// DataDir holds node.json, the log and the snapshots. It is created at the first start.
 	DataDir string
 	// Listen is the address of the peer port, host:port.
 	Listen string
-	// Advertise is the address under which the other nodes reach the peer port, host:port; a DNS name is looked up again
-	// at every dial, beside which the address that it led to last is tried. Default: the address that Listen was bound to.
+	// Advertise is the host:port at which other nodes reach the peer port. A DNS name is resolved on every dial, and
+	// its last known address is tried in parallel. The default is the address that Listen was bound to.
 	Advertise string
-	// Seeds are peer addresses of nodes to found the cluster with, or to join it through. They may contain Advertise.
+	// Seeds are the peer addresses of the nodes with which to bootstrap or join the cluster. They may include
+	// Advertise.
 	Seeds []string
-	// BootstrapExpect founds a new cluster once every seed has answered that it holds no data: with the nodes, this many,
-	// whose addresses come first among Seeds and Advertise in alphabetical order. All founders need the same seeds. 1
-	// founds a cluster of this node alone; 0, the default, only ever joins. A node that holds data ignores it.
+	// BootstrapExpect is the number of nodes that bootstrap a new cluster once every seed has confirmed that it has no
+	// data. These founders are the nodes whose addresses sort first among Seeds and Advertise, and they must all have
+	// the same seeds. With 1, a single node bootstraps the cluster. With 0, the default, the node only joins an
+	// existing cluster. A node that has data ignores this field.
 	BootstrapExpect int
-	// BootstrapCheck can keep the region from bootstrapping; default: nothing does.
+	// BootstrapCheck can prevent the region from bootstrapping. By default there is no check.
 	BootstrapCheck *BootstrapCheck
 
 	Credentials *seal.PeerCredentials
@@ -40,61 +42,64 @@ type Config struct {
 	Timing Timing
 	Limits Limits
 
-	// SnapshotThreshold is after how many log entries a snapshot is taken; default 65,536.
+	// SnapshotThreshold is the number of log entries after which a snapshot is taken. The default is 65,536.
 	SnapshotThreshold uint64
-	// SnapshotCost is what a snapshot counts at least when its cost is weighed against the start that it makes shorter; default 200 ms.
+	// SnapshotCost is the minimum cost assumed for a snapshot when it is compared with the startup time that the
+	// snapshot would save. The default is 200 ms.
 	SnapshotCost time.Duration
-	// SnapshotInterval is how often the node looks whether a snapshot is due; default 2 s.
+	// SnapshotInterval is how often the node checks whether a snapshot is due. The default is 2 s.
 	SnapshotInterval time.Duration
-	// SnapshotMaxAge is after which time a snapshot is taken if anything was written at all; default 6 h.
+	// SnapshotMaxAge is the maximum time between snapshots, provided that anything was written. The default is 6 h.
 	SnapshotMaxAge time.Duration
-	// TrailingLogs is how many entries stay in the log behind a snapshot, for followers that lag; default 16,384.
+	// TrailingLogs is the number of log entries kept after a snapshot for lagging followers. The default is 16,384.
 	TrailingLogs uint64
 
-	Logger *slog.Logger   // default: discards
-	Tracer trace.Tracer   // default: none
-	Exit   func(code int) // ends the process when the node cannot go on; default os.Exit
-	// Now is the clock that stamps deadlines and entries; default time.Now.
+	Logger *slog.Logger   // by default, logs are discarded
+	Tracer trace.Tracer   // by default, nothing is traced
+	Exit   func(code int) // terminates the process after a fatal error; defaults to os.Exit
+	// Now is the clock for deadlines and entry timestamps. The default is time.Now.
 	Now func() time.Time
-	// Describe says what other nodes may know of this one, from a position on, in less than a MiB; nil: nothing.
+	// Describe returns this node's report about itself for other nodes. The report is paginated: from is the position
+	// of the first item, and a page must be smaller than 1 MiB. By default the node provides no report.
 	Describe func(from int) ([]byte, error)
-	// Dial opens a TCP connection to a peer's IP address and port; default egress.Dial. Tests put faults in between.
+	// Dial opens a TCP connection to a peer's IP address and port. The default is egress.Dial. Tests replace it to
+	// inject faults.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
-	// Bind opens the peer port; default a TCP listener. The simulation replaces it with one in memory.
+	// Bind opens the peer port. The default is a TCP listener. The simulation replaces it with an in-memory listener.
 	Bind func(ctx context.Context, address string) (net.Listener, error)
-	// Resolve looks the IP addresses of a peer's host name up; default the system's resolver.
+	// Resolve looks up the IP addresses of a peer's host name. The default is the system resolver.
 	Resolve func(ctx context.Context, host string) ([]string, error)
 }
 
-// Timing holds the node's durations; zero fields take the defaults, which are for nodes within one region.
+// Timing holds the node's timeouts and intervals. Zero fields get defaults that suit nodes within one region.
 type Timing struct {
-	Heartbeat time.Duration // follower without contact starts an election after 1–2 times this; 200 ms
-	Election  time.Duration // candidate without a majority tries again after 1–2 times this; 200 ms
-	Lease     time.Duration // leader without a majority steps down after this; as Heartbeat. Nothing is read on it
-	Commit    time.Duration // a quiet leader tells followers a new commit index after 1–2 times this; 1 ms
-	Cutoff    time.Duration // local views are refused when nothing was confirmed for this long; 5 s
-	WriteWait time.Duration // longest a write waits for a leader and its answer; 5 s
-	ReadWait  time.Duration // longest a read waits to be confirmed and caught up with; 5 s
-	DiskStall time.Duration // a disk call running longer fences the node and ends the process; 10 s
-	Promote   time.Duration // how long a new member must keep up before it gets a vote; 2 s
-	Drain     time.Duration // longest that Shutdown waits for writes under way; 10 s
-	Leave     time.Duration // for how long a removed node that runs goes on answering, so that balancers notice; 30 s
+	Heartbeat time.Duration // a follower starts an election after 1–2 times this without contact; default 200 ms
+	Election  time.Duration // a candidate without a majority retries after 1–2 times this; default 200 ms
+	Lease     time.Duration // a leader without a majority steps down after this; not used for reads; default Heartbeat
+	Commit    time.Duration // an idle leader sends a new commit index after 1–2 times this; default 1 ms
+	Cutoff    time.Duration // local views are rejected after this long without a confirmation; default 5 s
+	WriteWait time.Duration // maximum time a write waits for a leader and its response; default 5 s
+	ReadWait  time.Duration // maximum time a read waits for confirmation and for the state to catch up; default 5 s
+	DiskStall time.Duration // a disk operation that takes longer fences the node and exits the process; default 10 s
+	Promote   time.Duration // how long a new node must keep up before it becomes a voter; default 2 s
+	Drain     time.Duration // maximum time Shutdown waits for writes in flight; default 10 s
+	Leave     time.Duration // how long a removed node keeps serving, so that load balancers can react; default 30 s
 }
 
-// Limits bound the leader's queue; zero fields take the defaults.
+// Limits limits the size of the leader's queue. Zero fields get the defaults.
 type Limits struct {
-	QueueCommands int // 4,096
-	QueueBytes    int // 16 MiB
+	QueueCommands int // default 4,096
+	QueueBytes    int // default 16 MiB
 }
 
-// requestLifetime is how far ahead a command's deadline is set. It exceeds WriteWait, so that every retry of a request
-// still finds the remembered result of the first try.
+// requestLifetime is how far in the future a command's deadline is set. It exceeds WriteWait, so that every retry of a
+// request still finds the stored result of the first attempt.
 const requestLifetime = 10 * time.Second
 
-// maxLag is by how many entries the state may lag behind the commit index before writes are refused.
+// maxLag is the number of entries by which the state may lag behind the commit index before writes are rejected.
 const maxLag = 5_000
 
-// withDefaults checks the configuration and fills in what was left zero.
+// withDefaults validates the configuration and fills in defaults for zero fields.
 func (c Config) withDefaults() (Config, error) {
 	switch {
 	case c.DataDir == "":

@@ -8,7 +8,7 @@ import (
 	"domicile/fsm/wire"
 )
 
-// Describe returns what Config.Describe says on a member.
+// Describe returns the result of Config.Describe on the given member.
 func (n *Node) Describe(ctx context.Context, member directory.Member, from int) ([]byte, error) {
 	if member.Self {
 		return n.describe(from)
@@ -40,10 +40,10 @@ func (n *Node) describe(from int) ([]byte, error) {
 	return n.config.Describe(from)
 }
 
-// Sign makes a text a statement of this node.
+// Sign returns text as a statement signed with this node's certificate.
 func (n *Node) Sign(text []byte) ([]byte, error) {
 	return n.config.Credentials.Sign(text, n.config.Now())
 }
 
-// Resealed reports whether this node's log and snapshots need no key but the active one.
+// Resealed reports whether this node's log and snapshots are encrypted only with the active key.
 func (n *Node) Resealed() bool { return n.storage.IsResealed() }

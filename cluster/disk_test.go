@@ -16,7 +16,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-// newFaultyDiskCluster starts three nodes whose disks fill up, hang and fail when they are told to.
+// newFaultyDiskCluster starts three nodes whose disks can fill up, hang or fail on demand.
 func newFaultyDiskCluster(t *testing.T) (c *clustertest.Cluster, disk func(node int) *cluster.FaultyDisk) {
 	t.Helper()
 	disks := map[string]*cluster.FaultyDisk{}
@@ -35,7 +35,7 @@ func newFaultyDiskCluster(t *testing.T) (c *clustertest.Cluster, disk func(node 
 	return c, func(node int) *cluster.FaultyDisk { return disks[c.DataDir(node)] }
 }
 
-// wantExit waits until a node wants to end its process because of its disk.
+// wantExit waits until a node exits with ExitStalled.
 func wantExit(t *testing.T, c *clustertest.Cluster, node int) {
 	t.Helper()
 	select {
@@ -48,8 +48,8 @@ func wantExit(t *testing.T, c *clustertest.Cluster, node int) {
 	}
 }
 
-// raft's leader stays leader for ever when its disk hangs: heartbeats do not touch the disk. The watchdog must cut it off,
-// so that the others go on, and end the process.
+// A Raft leader whose disk hangs stays the leader forever, because heartbeats do not touch the disk. The watchdog must
+// fence the node, so that the others can elect a new leader, and exit the process.
 func TestDisk_hungLeaderIsCutOffAndExits(t *testing.T) {
 	c, disks := newFaultyDiskCluster(t)
 	leader := c.Leader()
@@ -74,8 +74,9 @@ func TestDisk_hungLeaderIsCutOffAndExits(t *testing.T) {
 	c.WaitSameDigests()
 }
 
-// A leader's disk says that entries were not written, and they were. If the node went on, raft would store others over their
-// beginning, the rest would speak for its log at the next election, and a node that lacks the newest writes could win it.
+// The leader's disk reports a failed write although the entries were stored. If the node kept running, Raft would
+// overwrite the first of those entries, and the remaining ones would misrepresent its log in the next election. A node
+// without the latest writes could then win.
 func TestDisk_failedSyncLosesNothing(t *testing.T) {
 	c, disks := newFaultyDiskCluster(t)
 	faulty := c.Leader()
@@ -95,7 +96,8 @@ func TestDisk_failedSyncLosesNothing(t *testing.T) {
 	writers.Wait()
 	c.Kill(faulty)
 
-	// The next leader is left alone with an entry of its own, and does not know what the other two then acknowledge.
+	// Isolate the next leader with an uncommitted entry, so that it misses the write that the other two nodes then
+	// acknowledge.
 	behind := c.Leader()
 	ahead := 3 - faulty - behind
 	c.Kill(ahead)
@@ -122,7 +124,7 @@ func TestDisk_failedSyncLosesNothing(t *testing.T) {
 	c.WaitSameDigests()
 }
 
-// A follower whose disk fails ends, and the others do not notice.
+// A follower whose disk fails exits without affecting the other nodes.
 func TestDisk_followerExitsAfterFailedSync(t *testing.T) {
 	c, disks := newFaultyDiskCluster(t)
 	faulty := c.Followers()[0]
@@ -137,7 +139,7 @@ func TestDisk_followerExitsAfterFailedSync(t *testing.T) {
 	c.WaitSameDigests()
 }
 
-// A follower's disk must not hold up the others.
+// A follower's hung disk must not block the other nodes.
 func TestDisk_hungFollowerDoesNotStopWrites(t *testing.T) {
 	c, disks := newFaultyDiskCluster(t)
 	follower := c.Followers()[0]
@@ -150,14 +152,14 @@ func TestDisk_hungFollowerDoesNotStopWrites(t *testing.T) {
 	c.WaitSameDigests()
 }
 
-// setFull fills a node's disk or makes room on it, and waits until the node has noticed.
+// setFull fills or frees a node's disk, and waits until the node has noticed.
 func setFull(t *testing.T, node *cluster.Node, disk *cluster.FaultyDisk, full bool) {
 	t.Helper()
 	disk.Full.Store(full)
 	clustertest.Eventually(t, "the node has measured its disk", func() bool { return errors.Is(node.DiskWarning(), storage.ErrLowSpace) == full }, nil)
 }
 
-// Only one node has room at a time. It must lead, however often the others have handed over before.
+// Only one node has free space at a time. It must become the leader, no matter how many transfers came before.
 func TestDisk_nodeWithFreeSpaceBecomesLeader(t *testing.T) {
 	c, disks := newFaultyDiskCluster(t)
 	for round := range 5 {
@@ -173,7 +175,7 @@ func TestDisk_nodeWithFreeSpaceBecomesLeader(t *testing.T) {
 	}
 }
 
-// Where no node has room, a leader that refuses writes is better than one that changes all the time.
+// If no node has free space, a stable leader that rejects writes is better than constant leader changes.
 func TestDisk_leaderStaysIfAllDisksAreFull(t *testing.T) {
 	c, disks := newFaultyDiskCluster(t)
 	leader, followers := c.Leader(), c.Followers()
@@ -190,7 +192,7 @@ func TestDisk_leaderStaysIfAllDisksAreFull(t *testing.T) {
 	propose(t, c.Node(leader), clustertest.CreateOrganization(1))
 }
 
-// The ledger of a node that has stopped for good is not proposed to for ever: the caller hears of it in time.
+// Without a quorum, Propose returns an error in time instead of retrying forever.
 func TestPropose_timesOutWithoutQuorum(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{Configure: func(_ int, config *cluster.Config) {
 		config.Timing.WriteWait = 500 * time.Millisecond
@@ -209,7 +211,7 @@ func TestPropose_timesOutWithoutQuorum(t *testing.T) {
 	}
 }
 
-// Followers write an entry to their disks beside the leader, which answers only when it is on its own, too.
+// Followers write an entry in parallel with the leader, which responds only after the entry is also on its own disk.
 func TestDisk_followersWriteInParallelWithLeader(t *testing.T) {
 	c, disks := newFaultyDiskCluster(t)
 	c.WaitIdle()

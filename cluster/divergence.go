@@ -19,10 +19,11 @@ import (
 	"domicile/internal/pause"
 )
 
-// disputeInterval is the pause between two polls about the running checksum.
+// disputeInterval is the time between polls of the running checksum.
 const disputeInterval = 100 * time.Millisecond
 
-// disputedKey holds disputedAt in the stable store, so that a restarted leader accepts no writes before its first poll.
+// disputedKey is the key of disputedAt in the stable store. The value is persisted so that a restarted leader accepts
+// no writes before its first poll.
 var disputedKey = []byte("DomicileDisputed")
 
 var (
@@ -31,16 +32,16 @@ var (
 	errExcluded = errors.New("this node is excluded because its data differs from that of the other nodes")
 )
 
-// divergence is what a node knows about differences between its data and that of the others. Each node judges only itself, by
-// polling the voters. DESIGN.md has the rules.
+// divergence tracks differences between this node's data and that of the other nodes. Each node decides only about
+// itself, by polling the voters. DESIGN.md describes the rules.
 type divergence struct {
 	history      agreement.History
-	pollRequests chan struct{} // of capacity 1; requests a poll about the running checksum
+	pollRequests chan struct{} // capacity 1; triggers a poll of the running checksum
 
-	differsFromLeader atomic.Bool // at the last confirmation; reads are refused
+	differsFromLeader atomic.Bool // as of the last confirmation; reads are rejected while it is set
 	// These are the indexes at which a poll found no majority, or 0.
-	disputedAt   atomic.Uint64 // of the running checksum; writes are refused
-	mismatchedAt atomic.Uint64 // of the full state; only an alert fires
+	disputedAt   atomic.Uint64 // for the running checksum; writes are rejected
+	mismatchedAt atomic.Uint64 // for the full state; only raises an alert
 	exclusion    atomic.Pointer[storage.Exclusion]
 }
 
@@ -55,7 +56,7 @@ func (d *divergence) isExcluded() bool { return d.exclusion.Load() != nil }
 
 func (d *divergence) isDisputed() bool { return d.disputedAt.Load() != 0 }
 
-// splitIndex returns the index at which a subject has no majority.
+// splitIndex returns the index at which the poll for a subject found no majority.
 func (d *divergence) splitIndex(s subject) *atomic.Uint64 {
 	if s == subjectEntries {
 		return &d.disputedAt
@@ -63,7 +64,7 @@ func (d *divergence) splitIndex(s subject) *atomic.Uint64 {
 	return &d.mismatchedAt
 }
 
-// state returns the most serious condition.
+// state returns the most severe divergence state that applies.
 func (d *divergence) state() directory.Divergence {
 	switch {
 	case d.isExcluded():
@@ -76,7 +77,8 @@ func (d *divergence) state() directory.Divergence {
 	return directory.DivergenceNone
 }
 
-// loadDivergence reads what the previous run of this node found. Call it after the snapshot was restored and before raft starts.
+// loadDivergence loads the divergence state that the previous run of this node persisted. It must be called after the
+// snapshot is restored and before Raft starts.
 func (n *Node) loadDivergence() error {
 	d := &n.divergence
 	snapshots, err := n.storage.Snapshots.List()
@@ -95,7 +97,8 @@ func (n *Node) loadDivergence() error {
 	return err
 }
 
-// watchChecksums polls the voters whenever two running checksums were seen to differ, and then until there is a majority.
+// watchChecksums polls the voters whenever two running checksums are found to differ, and keeps polling until there is
+// a majority.
 func (n *Node) watchChecksums(ctx context.Context) {
 	d := &n.divergence
 	for !d.isExcluded() {
@@ -120,7 +123,7 @@ func (n *Node) checkDivergence(ctx context.Context, s subject) {
 	}
 	poll := n.pollMembers(ctx, s, own, n.members.voters(), hasMajority)
 	if ctx.Err() != nil {
-		return // Responses are missing because this node stops.
+		return // Responses are missing because this node is stopping.
 	}
 	var differing []string
 	for _, id := range poll.DifferingVoters() {
@@ -150,8 +153,9 @@ func (n *Node) checkDivergence(ctx context.Context, s subject) {
 
 var subjectNames = map[subject]string{subjectEntries: "running checksum", subjectState: "full state"}
 
-// findFork returns the lowest index at which all of these voters are known to differ from this node, as they do at last. Any node
-// that has the log up to there holds a version of its own.
+// findFork returns the lowest index at which all of the given voters are known to differ from this node. They are
+// already known to differ at index last. Any node whose log reaches the returned index has one of the conflicting
+// versions.
 func (n *Node) findFork(ctx context.Context, last uint64, differing []string) uint64 {
 	ctx, cancel := context.WithTimeout(ctx, pollTimeout)
 	defer cancel()
@@ -163,14 +167,15 @@ func (n *Node) findFork(ctx context.Context, last uint64, differing []string) ui
 	}))
 }
 
-// pollCheckpoint returns the checkpoint for a poll. A restarted node has none until it has applied the disputed entry again, because
-// the nodes still agree on earlier ones.
+// pollCheckpoint returns the checkpoint to use in a poll. A restarted node has none until it has applied the disputed
+// entry again, because the nodes still agree on earlier entries.
 func (n *Node) pollCheckpoint(s subject) (own agreement.Checkpoint, ok bool) {
 	own = n.latestCheckpoint(s)
 	return own, own.Index != 0 && own.Index >= n.divergence.splitIndex(s).Load()
 }
 
-// setSplit begins a split at an index, or ends it with 0. It reports whether that is a change.
+// setSplit records that there is no majority at index, or clears the record if index is 0. It reports whether anything
+// changed.
 func (n *Node) setSplit(s subject, index uint64) bool {
 	at := n.divergence.splitIndex(s)
 	if before := at.Load(); (before == 0) == (index == 0) || !at.CompareAndSwap(before, index) {
@@ -184,7 +189,7 @@ func (n *Node) setSplit(s subject, index uint64) bool {
 	return true
 }
 
-// exclude takes this node out of service for good. The process goes on, so that it can report why.
+// exclude permanently takes this node out of service. The process keeps running so that it can report the reason.
 func (n *Node) exclude(ctx context.Context, reason string) {
 	exclusion := &storage.Exclusion{Incarnation: n.incarnation, Time: n.config.Now().UTC(), Reason: reason}
 	if !n.divergence.exclusion.CompareAndSwap(nil, exclusion) {
@@ -196,20 +201,21 @@ func (n *Node) exclude(ctx context.Context, reason string) {
 		n.logger.Error("store the exclusion; do not restart this node with its data", "error", err)
 	}
 	if leader.isKnown() && !leader.self {
-		// Otherwise revocations would wait until this node must have noticed that it is cut off.
+		// Notify the leader. Otherwise revocations would wait for this node until Timing.Cutoff has passed.
 		ctx, cancel := context.WithTimeout(ctx, callTimeout)
 		defer cancel()
 		_ = n.callLeader(ctx, leader, callSignOff, nil)
 	}
 }
 
-// stopAfterExclusion stops raft on an excluded node, so that it neither leads nor votes, and its log stays as it is.
+// stopAfterExclusion stops Raft on an excluded node, so that the node neither leads nor votes and its log is preserved.
 func (n *Node) stopAfterExclusion() {
 	n.logger.Error(n.exclusionError().Error())
 	n.stopRaft()
 }
 
-// exclusionError says why this node is excluded and how to replace it. It is nil if the node is not excluded.
+// exclusionError returns an error that explains why this node is excluded and how to replace it, or nil if the node is
+// not excluded.
 func (n *Node) exclusionError() error {
 	exclusion := n.divergence.exclusion.Load()
 	if exclusion == nil {

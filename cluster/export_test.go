@@ -18,23 +18,23 @@ import (
 	"domicile/internal/seal"
 )
 
-// FaultyDisk is a disk that is full, or whose writes to the log hang or fail, while it is told so.
+// FaultyDisk simulates a disk that is full, or whose log writes hang or fail.
 type FaultyDisk struct {
 	Full atomic.Bool
 
 	mu   sync.Mutex
 	hang chan struct{} // open while hanging; guarded by mu
-	fail error         // answered to a write that was done; guarded by mu
+	fail error         // returned after the next write has completed; guarded by mu
 }
 
-// FailOnce lets the next write to the log happen and answers that it failed, as a disk does whose sync fails.
+// FailOnce performs the next log write but reports err for it, like a disk whose sync fails.
 func (d *FaultyDisk) FailOnce(err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.fail = err
 }
 
-// Hang makes every later write hang until the returned function is called.
+// Hang blocks all subsequent log writes until the returned function is called.
 func (d *FaultyDisk) Hang() (release func()) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -68,15 +68,15 @@ func (d *FaultyDisk) space(string) (free, total uint64, err error) {
 	return 1 << 39, 1 << 40, nil
 }
 
-// StartWithDisk is Start on a disk that can fill up, hang or fail.
+// StartWithDisk is like Start, but uses a disk that can fill up, hang or fail.
 func StartWithDisk(ctx context.Context, config Config, disk *FaultyDisk) (*Node, error) {
 	settings := storage.DefaultSettings()
 	settings.Faults, settings.DiskSpace, settings.SpaceCheckInterval = disk, disk.space, 20*time.Millisecond
 	return start(ctx, config, settings)
 }
 
-// ReadIndexFromEmptyState asks this node, as the leader, for a read index over a state that has applied nothing of what is committed,
-// while commands are under way for as long as underWay says. It gives up with ctx.
+// ReadIndexFromEmptyState requests a read index from this leader as if its state had applied no committed entries.
+// hasPending reports whether commands are in flight. The call fails when ctx is done.
 func (n *Node) ReadIndexFromEmptyState(ctx context.Context, hasPending func() bool) error {
 	confirmer := &readConfirmer{
 		onRead: func() {},
@@ -87,15 +87,15 @@ func (n *Node) ReadIndexFromEmptyState(ctx context.Context, hasPending func() bo
 	return err
 }
 
-// SupportedLevel is supported.
+// SupportedLevel exports supportedLevel for tests.
 func (n *Node) SupportedLevel(ctx context.Context) (level uint64, laggard string) {
 	return n.supportedLevel(ctx)
 }
 
-// AwaitLevel is awaitLevel.
+// AwaitLevel exports awaitLevel for tests.
 func (n *Node) AwaitLevel(ctx context.Context, level uint64) error { return n.awaitLevel(ctx, level) }
 
-// HandOverUnchecked makes a voter the leader without asking whether it answers.
+// HandOverUnchecked transfers leadership to a voter without first checking that it responds.
 func (n *Node) HandOverUnchecked(to string) error {
 	for _, server := range n.members.servers() {
 		if matchNameOrID(to)(server) {
@@ -105,8 +105,8 @@ func (n *Node) HandOverUnchecked(to string) error {
 	return errNotLeader
 }
 
-// StartSimulated is Start with a disk and raft requests that the test controls.
-// An empty release means this one.
+// StartSimulated is like Start, but the test controls the disk and the Raft RPCs. If release is empty, the current
+// release is used.
 func StartSimulated(config Config, settings storage.Settings, release string, intercept func(raftfix.Network) raftfix.Network) (*Node, error) {
 	n, err := New(config)
 	if err != nil {
@@ -124,21 +124,21 @@ func (n *Node) FSM() *fsm.FSM                 { return n.fsm }
 
 func (n *Node) Checkpoint() agreement.Checkpoint { return n.checkpoint() }
 
-// DetectsDivergence reports whether the node believes that any data differs.
+// DetectsDivergence reports whether the node has detected any divergence.
 func (n *Node) DetectsDivergence() bool {
 	return n.divergence.state() != "" || n.divergence.differsFromLeader.Load()
 }
 
-// Compare starts a comparison of the full state. The node must lead.
+// Compare starts a comparison of the full state. The node must be the leader.
 func (n *Node) Compare() error { return appendMarker(n.raft, n.comparisons.release).Error() }
 
-// Fence closes the node's connections, as the end of its process would.
+// Fence closes the node's connections, as if its process had exited.
 func (n *Node) Fence() { n.link.Fence() }
 
 // Campaign starts an election, as the crash watch does.
 func (n *Node) Campaign() { n.watch.campaign() }
 
-// ReceiveForwarded handles a write from a node that takes this one for the leader.
+// ReceiveForwarded handles a write from a node that believes this node is the leader.
 func (n *Node) ReceiveForwarded(c command.Command) error {
 	r := &request{command: c, lifetime: requestLifetime, setsDeadline: true}
 	r.command.RequestID = command.RequestID(seal.NewRequestID())

@@ -14,8 +14,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// writeLoad writes organizations through all running nodes until stopped, each exactly once, and remembers which were
-// acknowledged and which failed.
+// writeLoad creates organizations through all running nodes until it is stopped. It proposes each one once, and records
+// which writes were acknowledged and which failed.
 type writeLoad struct {
 	cluster *clustertest.Cluster
 	next    atomic.Int64
@@ -26,7 +26,7 @@ type writeLoad struct {
 	acked  []int
 	failed map[int]error
 	last   time.Time
-	gap    time.Duration // longest between two acknowledgements
+	gap    time.Duration // longest time between two acknowledgments
 }
 
 func startLoad(t *testing.T, c *clustertest.Cluster, writers int) *writeLoad {
@@ -64,8 +64,8 @@ func (l *writeLoad) write(ctx context.Context, writer int) {
 	}
 }
 
-// finish stops the writers and checks on every node that each acknowledged write is there, exactly once, and that nothing
-// was applied twice: a second application of the same command would have been refused as a conflict.
+// finish stops the writers, and checks that every node has each acknowledged write. It also detects commands that were
+// applied twice, because the second attempt would have failed with a conflict.
 func (l *writeLoad) finish(t *testing.T, mayFail bool) {
 	t.Helper()
 	close(l.stop)
@@ -96,7 +96,7 @@ func (l *writeLoad) finish(t *testing.T, mayFail bool) {
 	l.cluster.WaitSameDigests()
 }
 
-// wait lets n more writes be acknowledged.
+// wait blocks until n more writes have been acknowledged.
 func (l *writeLoad) wait(t *testing.T, n int) {
 	t.Helper()
 	l.mu.Lock()
@@ -122,7 +122,7 @@ func TestFailover_killedLeaderUnderLoad(t *testing.T) {
 		l.wait(t, 200)
 	}
 	c.WaitReady()
-	// A write that was under way on the killed node itself is unknown to its caller.
+	// The outcome of a write that was in flight on the killed node is unknown to its caller.
 	l.finish(t, true)
 }
 
@@ -191,14 +191,14 @@ func TestFailover_lostReplyIsAppliedOnce(t *testing.T) {
 	leader, follower := c.Leader(), c.Followers()[0]
 	before := c.Node(leader).Status().Seq
 
-	c.Network.Block(leader, follower) // the request gets through, the answer does not
+	c.Network.Block(leader, follower) // The request arrives, but the response does not.
 	done := make(chan error, 1)
 	go func() {
 		_, err := c.Node(follower).Propose(context.Background(), clustertest.CreateOrganization(1))
 		done <- err
 	}()
 	clustertest.Eventually(t, "the command is applied", func() bool { return c.Node(leader).Status().Seq > before }, nil)
-	c.Network.Reset(leader, follower) // the answer is lost
+	c.Network.Reset(leader, follower) // Drop the response.
 	c.Network.Heal()
 	if err := <-done; err != nil {
 		t.Errorf("the write was applied, but its caller was told %v", err)
@@ -216,13 +216,13 @@ func TestFailover_partitionHeals(t *testing.T) {
 	old := c.Leader()
 	c.Network.Isolate(old)
 
-	// The majority goes on.
+	// The majority keeps working.
 	others := []int{(old + 1) % 3, (old + 2) % 3}
 	propose(t, c.Node(others[0]), clustertest.CreateOrganization(1))
 	if !hasOrganization(t, c.Node(others[1]), 1) {
 		t.Error("the majority does not see its own write")
 	}
-	// The minority takes nothing and confirms nothing.
+	// The minority neither accepts writes nor confirms reads.
 	ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
 	defer cancel()
 	if _, err := c.Node(old).Propose(ctx, clustertest.CreateOrganization(2)); directory.KindOf(err) != directory.KindUnavailable {
@@ -240,7 +240,7 @@ func TestFailover_partitionHeals(t *testing.T) {
 	c.WaitSameDigests()
 }
 
-// When the power is back, nodes elect a leader without waiting for the heartbeat of one.
+// After all nodes restart, they elect a leader without first waiting for a heartbeat timeout.
 func TestFailover_fullRestartElectsLeaderImmediately(t *testing.T) {
 	heartbeat := time.Duration(0) // default
 	c := clustertest.New(t, 3, clustertest.Options{Configure: func(_ int, config *cluster.Config) {

@@ -20,22 +20,22 @@ import (
 )
 
 const (
-	formInterval = 100 * time.Millisecond // between two looks at the seeds
+	formInterval = 100 * time.Millisecond // time between polls of the seeds
 	callTimeout  = 2 * time.Second
 )
 
-// helloResponse answers callHello: who this is and what it knows of a cluster.
+// helloResponse is the response to callHello. It identifies a node and describes what the node knows about the cluster.
 type helloResponse struct {
 	self      peer.Address
 	members   int    // servers in the configuration; 0 for a node without data
 	expect    int    // BootstrapExpect
-	founders  string // the founders' addresses, as this node's configuration has them
+	founders  string // addresses of the founders according to this node's configuration
 	leader    peer.Address
-	addresses []string // where it has met other nodes; the first releases do not say
+	addresses []string // known addresses of other nodes; not sent by early releases
 }
 
-// wantAddresses is what a node sends with callHello to be told where others are. Without it the answer is that of the first
-// releases, which take nothing more.
+// wantAddresses is sent with callHello to request the addresses of other nodes. Without it, the response uses the
+// format of early releases, which reject additional fields.
 const wantAddresses = 1
 
 func (s *session) handleHello(_ context.Context, r *wire.Reader, w *wire.Writer) error {
@@ -48,8 +48,8 @@ func (s *session) handleHello(_ context.Context, r *wire.Reader, w *wire.Writer)
 		}
 	}
 	w.Text(string(hello.self.Server()))
-	w.Uint(uint64(hello.members)) //nolint:gosec // a count
-	w.Uint(uint64(hello.expect))  //nolint:gosec // not negative
+	w.Uint(uint64(hello.members))
+	w.Uint(uint64(hello.expect))
 	w.Text(hello.founders)
 	w.Text(string(hello.leader.Server()))
 	if r.Len() > 0 {
@@ -72,8 +72,8 @@ func (m *membership) newHelloResponse() helloResponse {
 func decodeHelloResponse(r *wire.Reader) (helloResponse, error) {
 	hello := helloResponse{
 		self:     peer.ParseAddress(raft.ServerAddress(r.Text())),
-		members:  int(r.Uint()), //nolint:gosec // a count
-		expect:   int(r.Uint()), //nolint:gosec // a count
+		members:  int(r.Uint()),
+		expect:   int(r.Uint()),
 		founders: r.Text(),
 		leader:   peer.ParseAddress(raft.ServerAddress(r.Text())),
 	}
@@ -83,8 +83,8 @@ func decodeHelloResponse(r *wire.Reader) (helloResponse, error) {
 	return hello, r.Done()
 }
 
-// founders returns the addresses that may found the cluster: they depend on the configuration alone, never on who happens
-// to answer, so that no two sets of nodes can found two clusters.
+// founders returns the addresses of the nodes that may bootstrap the cluster. The result depends only on the
+// configuration, never on which nodes respond, so two sets of nodes cannot bootstrap separate clusters.
 func (m *membership) founders() []string {
 	all := slices.Concat(m.config.Seeds, []string{m.self.Host})
 	slices.Sort(all)
@@ -92,11 +92,11 @@ func (m *membership) founders() []string {
 	return all[:min(m.config.BootstrapExpect, len(all))]
 }
 
-// joiningKey marks, beside raft's own keys, a data directory whose node was never a member. Only that tells a node that
-// joins, and reads in the log of times before it, from one that was removed.
+// joiningKey is a key in Raft's stable store that marks a node that has never been a member. A joining node replays
+// configurations from before it was added, so only this mark distinguishes it from a removed node.
 var joiningKey = []byte("DomicileJoining")
 
-// markJoining sets the mark in an empty data directory, and reports whether it is set.
+// markJoining sets joiningKey if the data directory is empty, and reports whether the key is set.
 func markJoining(disk *storage.Storage) (bool, error) {
 	hasState, err := raft.HasExistingState(disk.Logs, disk.Stable, disk.Snapshots)
 	if err != nil {
@@ -106,17 +106,17 @@ func markJoining(disk *storage.Storage) (bool, error) {
 		return true, disk.Stable.SetUint64(joiningKey, 1)
 	}
 	mark, err := disk.Stable.GetUint64(joiningKey)
-	return err == nil && mark == 1, nil // directories of the first releases have no mark
+	return err == nil && mark == 1, nil // Data directories of early releases have no mark.
 }
 
-// isRemoved reports that there is a cluster which this node was taken out of, or is on its way out of.
+// isRemoved reports whether this node has been removed from its cluster or is being removed.
 func (m *membership) isRemoved() bool {
 	_, member := m.ownEntry()
 	return !m.joining.Load() && len(m.servers()) > 0 && (!member || m.removals.removedAt(m.self.ID) != 0)
 }
 
-// isDetached reports that this node was removed from its cluster and has no leader to follow any more. One that is still on its way out waits for
-// an election like the others: balancers may not have noticed yet.
+// isDetached reports whether this node was removed from its cluster and no longer has a leader. During Timing.Leave, a
+// removed node waits for an election like any other node, because load balancers may still send it requests.
 func (m *membership) isDetached() bool {
 	if m.leadership.current.Load().isKnown() || !m.isRemoved() {
 		return false
@@ -125,15 +125,16 @@ func (m *membership) isDetached() bool {
 	return !member || m.config.Now().Sub(m.removals.removedAt(m.self.ID).UTC()) >= m.config.Timing.Leave
 }
 
-// rejoinHint says how a removed node becomes a member again.
+// rejoinHint returns instructions for adding a removed node again.
 func (m *membership) rejoinHint() string {
 	return "to let it join again, run domicile member allow " + peer.NodeName(m.self.ID) + " and empty its data directory"
 }
 
-// clearJoining takes the mark away once this node is a member. It is called before the node says that it is ready, so that one which is
-// removed right afterwards does not join again.
+// clearJoining clears joiningKey once this node is a member. It is called before the node reports that it is ready, so
+// that a node that is removed immediately afterwards does not rejoin.
 //
-// The node's own log is no proof, because the next leader may lack the entry. A vote is proof: it follows a committed entry.
+// An entry in the node's own log does not prove membership, because the next leader may lack that entry. Being a voter
+// does, because a node is promoted only after its addition is committed.
 func (m *membership) clearJoining() {
 	if !m.joining.Load() {
 		return
@@ -147,8 +148,8 @@ func (m *membership) clearJoining() {
 	}
 }
 
-// bootstrapOrJoin makes this node a member, by founding or by joining, and returns then. A node that was removed from the cluster
-// stays aside: only an emptied data directory may join again.
+// bootstrapOrJoin bootstraps a cluster or joins one, and returns when this node is a member. It does nothing on a
+// removed node, which can rejoin only with an empty data directory.
 func (m *membership) bootstrapOrJoin(ctx context.Context) {
 	// Another founder can make this node a member at any time, and a member must never advise a restore.
 	defer m.config.BootstrapCheck.setBlocked(nil, m.logger)
@@ -165,14 +166,14 @@ func (m *membership) bootstrapOrJoin(ctx context.Context) {
 				msg = "this node has another address, which the others have to learn"
 			}
 			m.logger.Log(ctx, level, msg, "reason", err)
-			level = slog.LevelDebug // once is enough for an operator who is not looking for trouble
+			level = slog.LevelDebug // Log only the first failure at info level.
 		}
 		_ = pause.For(ctx, formInterval)
 	}
 }
 
-// tryBootstrapOrJoin asks the seeds, and the members that this node knows, and acts on what they say. A member comes here when its
-// address has changed.
+// tryBootstrapOrJoin contacts the seeds and the known members once, and bootstraps or joins depending on their
+// responses. An existing member also calls it after its address has changed.
 func (m *membership) tryBootstrapOrJoin(ctx context.Context) error {
 	responses, objection, callErr := m.helloAll(ctx)
 	clusterExists := len(m.servers()) > 0
@@ -193,7 +194,7 @@ func (m *membership) tryBootstrapOrJoin(ctx context.Context) error {
 	}
 	objection = cmp.Or(check.run(ctx), objection)
 	if callErr != nil {
-		// The silent seed may hold the data, so the objection's advice to restore could lose writes.
+		// The unreachable seed may hold the data, so following the objection's advice to restore could lose writes.
 		check.setBlocked(nil, m.logger)
 		if m.config.BootstrapExpect > 0 {
 			return fmt.Errorf("founding nothing while a seed is silent, because it may hold the region's data: %w", callErr)
@@ -206,8 +207,8 @@ func (m *membership) tryBootstrapOrJoin(ctx context.Context) error {
 	return m.bootstrap(ctx, responses)
 }
 
-// helloAll asks everybody at once whose address this node knows, and returns what others than itself said, by address. objected is the
-// reason of a node whose BootstrapCheck failed.
+// helloAll sends callHello concurrently to every known address, and returns the responses of the other nodes by
+// address. objection is the error of a node whose BootstrapCheck failed.
 func (m *membership) helloAll(ctx context.Context) (responses map[string]helloResponse, objection, callErr error) {
 	hosts := slices.Clone(m.config.Seeds)
 	for _, server := range m.servers() {
@@ -244,7 +245,7 @@ func (m *membership) helloAll(ctx context.Context) (responses map[string]helloRe
 	return responses, objection, callErr
 }
 
-// hello asks who is at an address, and notes where it and the nodes that it has met are.
+// hello sends callHello to host, and records the addresses of that node and of the nodes it knows.
 func (m *membership) hello(ctx context.Context, host string) (helloResponse, error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
@@ -269,9 +270,9 @@ func (m *membership) hello(ctx context.Context, host string) (helloResponse, err
 	return hello, nil
 }
 
-// bootstrap bootstraps raft once every seed has answered, and so every founder, and none holds data: no set of emptied nodes
-// founds a second cluster beside one that is down, or that was restored from a backup. Every founder writes the same
-// configuration, so it does not matter who is first.
+// bootstrap bootstraps Raft once every seed, and therefore every founder, has confirmed that it has no data. This
+// prevents wiped nodes from creating a second cluster while the original one is down or has been restored from a
+// backup. Every founder writes the same configuration, so it does not matter which one is first.
 func (m *membership) bootstrap(ctx context.Context, responses map[string]helloResponse) error {
 	founders := m.founders()
 	if !slices.Contains(founders, m.self.Host) {
@@ -309,7 +310,7 @@ func (m *membership) bootstrap(ctx context.Context, responses map[string]helloRe
 	return nil
 }
 
-// requestJoin asks the leader to make this node a member, or to note its new address.
+// requestJoin asks the leader to add this node to the cluster or to update its address.
 func (m *membership) requestJoin(ctx context.Context, leader peer.Address) error {
 	ctx, cancel := context.WithTimeout(ctx, configChangeTimeout)
 	defer cancel()

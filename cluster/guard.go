@@ -13,18 +13,19 @@ import (
 )
 
 const (
-	monitorInterval = time.Second // between two looks
-	// maxWriteRejection is how long a leadership transfer may block writes. raft may wait that long for a follower.
+	monitorInterval = time.Second // time between checks
+	// maxWriteRejection is how long a leadership transfer may block writes. Raft may wait that long for a follower.
 	maxWriteRejection = transportTimeout + 2*time.Second
-	// maxBarrierRejection is shorter, because the region serves no reads either until the first entry of a term is applied.
+	// maxBarrierRejection is how long a leadership transfer may block a new leader's barrier. It is shorter, because
+	// the region cannot serve reads either until the first entry of a term is applied.
 	maxBarrierRejection = 3 * time.Second
 )
 
-// monitor watches for the faults of the raft library that nothing in it notices, and takes snapshots by size and age.
+// monitor detects failures that the Raft library does not notice itself, and takes snapshots based on backlog and age.
 type monitor struct {
 	node *Node
 
-	lastResponse atomic.Int64 // Unix nanoseconds when raft's main loop last answered
+	lastResponse atomic.Int64 // when Raft's main loop last responded, in Unix nanoseconds
 }
 
 func newMonitor(n *Node) *monitor {
@@ -44,16 +45,16 @@ func (g *monitor) run(ctx context.Context, work *sync.WaitGroup) {
 	})
 }
 
-// sinceLastResponse is for how long raft's main loop has not answered.
+// sinceLastResponse returns the time since Raft's main loop last responded.
 func (g *monitor) sinceLastResponse() time.Duration {
 	return time.Since(time.Unix(0, g.lastResponse.Load()))
 }
 
-// pingRaft checks that raft's main loop still responds. Bootstrapping with an empty configuration is refused in every state and
-// changes nothing, but only the main loop can refuse it.
+// pingRaft checks that Raft's main loop still responds. Bootstrapping with an empty configuration fails in every state
+// and changes nothing, but the request has to pass through the main loop.
 func pingRaft(r *raft.Raft) raft.Future { return r.BootstrapCluster(raft.Configuration{}) }
 
-// pingLoop notes when raft's main loop answers.
+// pingLoop pings Raft's main loop periodically and records when it responds.
 func (g *monitor) pingLoop(ctx context.Context) {
 	for ctx.Err() == nil {
 		done := make(chan struct{})
@@ -71,7 +72,8 @@ func (g *monitor) pingLoop(ctx context.Context) {
 	}
 }
 
-// watchDisk hands leadership over while this node's disk can take no writes. If no other one can, this node keeps leading, so reads go on.
+// watchDisk transfers leadership while this node's disk cannot accept writes. If no other node can take over, this node
+// remains the leader so that reads continue.
 func (g *monitor) watchDisk(ctx context.Context) {
 	warned := false
 	for pause.For(ctx, monitorInterval/4) == nil {
@@ -90,15 +92,16 @@ func (g *monitor) watchDisk(ctx context.Context) {
 	}
 }
 
-// watchTransfers returns a watch that ends the process if a leadership transfer blocks the log for longer than limit.
+// watchTransfers returns a TransferWatch that exits the process if a leadership transfer blocks the log for longer than
+// limit.
 func (n *Node) watchTransfers(limit time.Duration) *raftfix.TransferWatch {
 	return &raftfix.TransferWatch{Limit: limit, OnStuck: func(elapsed time.Duration) {
 		n.failStalled("a transfer of leadership never ended", "since", elapsed)
 	}}
 }
 
-// snapshotLoop takes a snapshot when the backlog is large enough, or after SnapshotMaxAge if anything was written. raft itself only
-// counts entries, which says little: an entry holds between one command and 256.
+// snapshotLoop takes a snapshot when the backlog is large enough, or after SnapshotMaxAge if anything was written. Raft
+// itself only counts entries, which is a poor measure because an entry holds between 1 and 256 commands.
 func (g *monitor) snapshotLoop(ctx context.Context) {
 	config := g.node.config
 	lastSnapshot, seq := time.Now(), g.node.fsm.View().Seq()

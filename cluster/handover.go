@@ -17,14 +17,15 @@ import (
 
 const (
 	transferAttempts = 3
-	// successorTimeout is how long voters have for answering that they can take over.
+	// successorTimeout is how long voters have to confirm that they can take over.
 	successorTimeout = time.Second
 )
 
-// HandOver transfers leadership to another voter. Unlike TransferLeadership it works on every node, not only on the leader. to
-// is the name or Member.ID of the next leader, "" for any. The error is a *directory.Error: KindNotFound if there is no such
-// member, KindConflict if it has no vote or no other member has one, KindUnavailable if there is no leader or nobody took over
-// in time.
+// HandOver transfers leadership to another voter. Unlike TransferLeadership, it can be called on any node. to is the
+// name or Member.ID of the next leader, or empty for any voter.
+//
+// The error is a *directory.Error of kind KindNotFound if the member does not exist, KindConflict if it is not a voter
+// or there is no other voter, and KindUnavailable if there is no leader or no node took over in time.
 func (n *Node) HandOver(ctx context.Context, to string) error {
 	var w wire.Writer
 	w.Text(to)
@@ -39,8 +40,8 @@ func (n *Node) HandOver(ctx context.Context, to string) error {
 	return unavailableError(err, "the leadership could not be handed over")
 }
 
-// awaitLeader waits until a certain node leads. Another one may have won the election, or have been chosen by a leader of the
-// first releases, which hears no names.
+// awaitLeader waits until the named node is the leader. This can fail because another node won the election, or because
+// the previous leader ran an early release that ignores the requested name.
 func (n *Node) awaitLeader(ctx context.Context, name string) error {
 	ctx, cancel := context.WithTimeout(ctx, successorTimeout)
 	defer cancel()
@@ -57,8 +58,8 @@ func (n *Node) awaitLeader(ctx context.Context, name string) error {
 	}
 }
 
-// TransferLeadership makes another voter the leader if this node leads, and does nothing otherwise. Writes that arrive
-// meanwhile wait for the new leader.
+// TransferLeadership transfers leadership to another voter if this node is the leader, and does nothing otherwise.
+// Writes that arrive during the transfer wait for the new leader.
 func (n *Node) TransferLeadership(ctx context.Context) error {
 	if n.raft.State() != raft.Leader || n.countServers(raft.Voter) < 2 {
 		return nil
@@ -71,7 +72,7 @@ func (n *Node) TransferLeadership(ctx context.Context) error {
 
 func (s *session) handleHandOver(ctx context.Context, r *wire.Reader, _ *wire.Writer) error {
 	to := ""
-	if r.Len() > 0 { // the first releases name nobody
+	if r.Len() > 0 { // Early releases do not send a name.
 		to = r.Text()
 	}
 	if err := r.Done(); err != nil {
@@ -80,7 +81,8 @@ func (s *session) handleHandOver(ctx context.Context, r *wire.Reader, _ *wire.Wr
 	return s.node.members.handOver(ctx, to)
 }
 
-// handOver makes another voter the leader, if this node is it. raft gives its successor one election timeout, which a busy machine may miss.
+// handOver transfers leadership from this node to another voter. It retries because Raft gives the successor only one
+// election timeout, which a busy machine may miss.
 func (m *membership) handOver(ctx context.Context, to string) error {
 	if m.raft.State() != raft.Leader {
 		return errNotLeader
@@ -105,7 +107,7 @@ func (m *membership) handOver(ctx context.Context, to string) error {
 	return err
 }
 
-// candidates lists the voters that may take over; none if the one that is wanted leads already.
+// candidates returns the voters that may take over. It returns none if the requested node is already the leader.
 func (m *membership) candidates(to string) ([]raft.Server, error) {
 	if to == "" {
 		others := slices.DeleteFunc(m.voters(), func(s raft.Server) bool { return s.ID == m.self.ID })
@@ -127,8 +129,8 @@ func (m *membership) candidates(to string) ([]raft.Server, error) {
 	return servers[i : i+1], nil
 }
 
-// chooseSuccessor returns the first of the candidates that says it can lead. raft would pick by what it last heard of them, and
-// take no writes while it waits for one that hangs.
+// chooseSuccessor returns the first candidate that confirms it can take over. Raft would choose based on possibly stale
+// information, and would reject writes while waiting for a candidate that hangs.
 func (m *membership) chooseSuccessor(ctx context.Context, candidates []raft.Server) (raft.Server, error) {
 	ctx, cancel := context.WithTimeout(ctx, successorTimeout)
 	defer cancel()
@@ -152,7 +154,7 @@ func (m *membership) chooseSuccessor(ctx context.Context, candidates []raft.Serv
 	return raft.Server{}, unavailableError(nil, "the leadership cannot be handed over: %s", strings.Join(reasons, ", "))
 }
 
-// matchNameOrID matches a member by its node's name or its id.
+// matchNameOrID returns a predicate that matches a server by its node name or server ID.
 func matchNameOrID(name string) func(raft.Server) bool {
 	return func(s raft.Server) bool { return string(s.ID) == name || peer.NodeName(s.ID) == name }
 }

@@ -7,10 +7,10 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// raftLogger is the raft library's logger on top of slog. Only its errors are for operators: of every change of state, and of
-// peers that do not answer, leadership.go and lives.go tell once and in our words.
+// raftLogger adapts slog to the Raft library's logger interface. Only the library's errors are logged above debug
+// level, because leadership.go and liveness.go already log each state change and each unreachable peer once.
 type raftLogger struct {
-	hclog.Logger // answers the questions that nobody asks
+	hclog.Logger // provides the methods that are not overridden
 	logger       *slog.Logger
 }
 
@@ -26,7 +26,7 @@ var hclogLevels = map[hclog.Level]slog.Level{
 	hclog.Error: slog.LevelWarn,
 }
 
-// peerErrorMessages are the errors that the library repeats for as long as a peer, or this node, is gone or cut off.
+// peerErrorMessages are the errors that the library logs repeatedly while a peer or this node is down or partitioned.
 var peerErrorMessages = map[string]bool{
 	"failed to accept connection":               true,
 	"failed to appendEntries to":                true,

@@ -7,41 +7,41 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// earlySender let followers write new entries to their disks while the leader still writes them to its own. raft sends entries
-// only after they are on the leader's disk, so a write would take two flushes, one after the other. Here they are sent when
-// raft begins to store them. When raft sends them itself, it gets the answer to the request that is already in progress.
+// earlySender lets followers write new entries to disk in parallel with the leader. Raft sends entries only after they
+// are on the leader's disk, so a write would take two consecutive flushes. earlySender sends them as soon as Raft
+// starts to store them. When Raft later sends the same entries, it receives the response to the early request.
 //
-// raft still counts its own disk first, and then the followers'. A follower may have entries that the leader lost, in a crash
-// or because its disk refused them. They are like any entries sent before a crash: no other node creates entries of that term,
-// and a leader that did not store its own steps down.
+// Raft still counts the leader's disk first, and then the followers'. A follower may end up with entries that the
+// leader lost in a crash or a failed write. This is as safe as any entry sent before a crash, because no other node
+// creates entries in that term, and a leader that fails to store its own entries steps down.
 //
-// While somebody reads, followers also hear of a commit at once, see announce.
+// While reads are being served, earlySender also notifies followers of commits immediately; see announce.
 type earlySender struct {
 	send       appendEntries
-	onAnnounce func(raft.ServerID, *raft.AppendEntriesRequest, bool) // hears whether a follower agreed
+	onAnnounce func(raft.ServerID, *raft.AppendEntriesRequest, bool) // called with the result of each announcement
 
 	mu        sync.Mutex
 	followers map[raft.ServerID]*followerLog // guarded by mu
-	committed struct{ index, term uint64 }   // the newest entry that is known to be; guarded by mu
+	committed struct{ index, term uint64 }   // latest entry known to be committed; guarded by mu
 	lastRead  time.Time                      // guarded by mu
 }
 
-// appendEntries is raft's call to a follower.
+// appendEntries is the signature of Raft's AppendEntries RPC.
 type appendEntries func(raft.ServerID, raft.ServerAddress, *raft.AppendEntriesRequest, *raft.AppendEntriesResponse) error
 
 func newEarlySender(send appendEntries, onAnnounce func(raft.ServerID, *raft.AppendEntriesRequest, bool)) *earlySender {
 	return &earlySender{send: send, onAnnounce: onAnnounce, followers: make(map[raft.ServerID]*followerLog)}
 }
 
-// followerLog is what a follower has last agreed to.
+// followerLog tracks the part of the log that a follower has acknowledged.
 type followerLog struct {
-	next    raft.AppendEntriesRequest // that follows, without its entries
+	next    raft.AppendEntriesRequest // template for the next request, without entries
 	to      raft.ServerAddress
 	lastAck time.Time
-	early   *earlyRequest // the latest
+	early   *earlyRequest // most recent early request
 }
 
-// earlyRequest is one request, and its answer once done is closed.
+// earlyRequest is an AppendEntries request that was sent ahead of Raft. Its result is valid once done is closed.
 type earlyRequest struct {
 	args     raft.AppendEntriesRequest
 	done     chan struct{}
@@ -50,7 +50,8 @@ type earlyRequest struct {
 	finished time.Time
 }
 
-// sendEarly sends entries that this node is about to store to the followers that have everything before them. One that does not lead in their term has none.
+// sendEarly sends entries that this node is about to store to the followers that have all preceding entries. It sends
+// nothing unless this node is the leader of the entries' term.
 func (s *earlySender) sendEarly(logs []*raft.Log) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -71,7 +72,8 @@ func (s *earlySender) sendEarly(logs []*raft.Log) {
 	}
 }
 
-// sendOrWait is raft's request. If the same entries are under way to the follower, it waits for the answer to those.
+// sendOrWait handles an AppendEntries request from Raft. If the same entries were already sent to the follower, it
+// waits for that response instead of sending them again.
 func (s *earlySender) sendOrWait(id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	if early := s.findEarlyRequest(id, args); early != nil {
 		<-early.done
@@ -85,7 +87,8 @@ func (s *earlySender) sendOrWait(id raft.ServerID, to raft.ServerAddress, args *
 	return err
 }
 
-// findEarlyRequest returns the head start that has the entries of a request, nil if there is none. Within a term, where they stand says which they are.
+// findEarlyRequest returns the early request that has the same entries as args, or nil. Within a term, entries are
+// identified by their indexes.
 func (s *earlySender) findEarlyRequest(id raft.ServerID, args *raft.AppendEntriesRequest) *earlyRequest {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -100,7 +103,8 @@ func (s *earlySender) findEarlyRequest(id raft.ServerID, args *raft.AppendEntrie
 	return f.early
 }
 
-// recordResponse notes up to where a follower's log agrees with this node's. In one term that only grows.
+// recordResponse records the index up to which a follower's log matches this node's. Within a term, that index never
+// decreases.
 func (s *earlySender) recordResponse(id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest, success bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -130,7 +134,7 @@ func (s *earlySender) recordResponse(id raft.ServerID, to raft.ServerAddress, ar
 	s.announce(id, f)
 }
 
-// recordCommit notes that an entry is committed.
+// recordCommit records that an entry is committed, and announces it to the followers if necessary.
 func (s *earlySender) recordCommit(log *raft.Log) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -140,7 +144,7 @@ func (s *earlySender) recordCommit(log *raft.Log) {
 	}
 }
 
-// recordRead notes that a read is being confirmed. Most revocations begin with one, too.
+// recordRead records that a read is being confirmed. Most revocations also start with a read.
 func (s *earlySender) recordRead() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -150,12 +154,14 @@ func (s *earlySender) recordRead() {
 	}
 }
 
-// announceWindow is how long after a read commits are announced. Where nobody waits for it, that would make creates dearer by a tenth.
+// announceWindow is how long after a read commits are announced. Announcing every commit would make creates about 10%
+// more expensive.
 const announceWindow = 25 * time.Millisecond
 
-// announce tells a follower how much of what it has is committed. raft would wait for its timer, or for the next entries, which the
-// follower writes to its disk first; reads and revocations wait for the follower meanwhile. Only an entry of the term in which it agreed
-// counts: a later leader may have replaced what the follower agreed to. Call it with mu held.
+// announce sends the commit index to a follower immediately. Raft would wait for its timer or for the next entries,
+// which the follower first writes to disk, and that would delay reads and revocations. Only a commit in the term of the
+// follower's acknowledgment is announced, because a later leader may have replaced the acknowledged entries. The caller
+// must hold mu.
 func (s *earlySender) announce(id raft.ServerID, f *followerLog) {
 	index := min(s.committed.index, f.next.PrevLogEntry)
 	if s.committed.term != f.next.Term || index <= f.next.LeaderCommitIndex || time.Since(s.lastRead) > announceWindow {
@@ -169,7 +175,7 @@ func (s *earlySender) announce(id raft.ServerID, f *followerLog) {
 	}(f.to, f.next)
 }
 
-// earlySendLog gives entries a head start.
+// earlySendLog is a log store that sends entries to the followers before it stores them.
 type earlySendLog struct {
 	raft.LogStore
 	sender *earlySender

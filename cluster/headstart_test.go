@@ -10,7 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// entriesRequest is a request with the entries that follow one, in term 3.
+// entriesRequest returns a request in term 3 with the entries from prev+1 to last.
 func entriesRequest(prev, last, commit uint64) *raft.AppendEntriesRequest {
 	args := emptyRequest(prev, commit)
 	for index := prev + 1; index <= last; index++ {
@@ -26,8 +26,8 @@ func TestEarlySender_sendsEntriesAheadOfRaft(t *testing.T) {
 	later := emptyRequest(7, 5)
 	later.Term = 4
 	for name, test := range map[string]struct {
-		before  func(s *earlySender)       // entries 8 and 9 are stored
-		request *raft.AppendEntriesRequest // raft, when they are
+		before  func(s *earlySender)       // runs before entries 8 and 9 are stored
+		request *raft.AppendEntriesRequest // what Raft sends after they are stored
 		want    []sent
 	}{
 		"it has what is before":   {func(s *earlySender) { ack(s, emptyRequest(7, 5)) }, entriesRequest(7, 9, 7), []sent{early}},
@@ -74,7 +74,7 @@ func TestEarlySender_sendsEntriesAheadOfRaft(t *testing.T) {
 	}
 }
 
-// raft hears that a follower cannot be reached, and of no agreement.
+// If a follower is unreachable, Raft receives the error and no success response.
 func TestEarlySender_reportsFailure(t *testing.T) {
 	errUnreachable := errors.New("gone")
 	s := newEarlySender(func(raft.ServerID, raft.ServerAddress, *raft.AppendEntriesRequest, *raft.AppendEntriesResponse) error {

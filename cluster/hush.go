@@ -8,38 +8,40 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// idleSuppressor saves an idle leader from repeating itself. raft tells each follower the commit index every 1–2 times CommitTimeout,
-// whether it has changed or not. That timeout must be short, or reads on followers would wait long for a write. So a request
-// that only repeats the last one is held here until there is something new. raft is then told that the follower has answered
-// it, and sends the new request at once. After maxHold the held request is sent as it is.
+// idleSuppressor keeps an idle leader from sending redundant AppendEntries requests. Raft sends the commit index to
+// each follower every 1–2 times CommitTimeout, even if it has not changed. That timeout must be short, or reads on
+// followers would wait a long time after a write. A request that only repeats the previous one is therefore held until
+// the log or the commit index changes. Raft then receives a synthetic success response, and immediately sends the new
+// request. After maxHold, the held request is sent unchanged.
 //
-// Such an answer tells raft that the follower follows this leader and has its log, and that is at most maxAge old: each
-// heartbeat the follower answers confirms it, because within a term nobody else changes its log. Raft commits nothing because
-// of it, since the request has no entries. Heartbeats are always sent, and keep the lease.
+// The synthetic response tells Raft that the follower still follows this leader and has its log. That information is at
+// most maxResponseAge old. Every heartbeat response confirms it, because no other node changes the follower's log
+// within a term. Raft commits nothing based on the response, since the request has no entries. Heartbeats are always
+// sent, and they maintain the lease.
 type idleSuppressor struct {
 	stopped <-chan struct{}
-	stored  atomic.Uint64 // newest entry of the log
-	applied atomic.Uint64 // newest command that is known to be committed
+	stored  atomic.Uint64 // index of the last log entry
+	applied atomic.Uint64 // index of the last command known to be committed
 
 	mu      sync.Mutex
 	acks    map[raft.ServerID]followerAck // guarded by mu
-	leaving raft.ServerID                 // not held back, see farewell; guarded by mu
-	waiting int                           // for news; guarded by mu
-	changed chan struct{}                 // closed and replaced when there are any and somebody waits; guarded by mu
+	leaving raft.ServerID                 // follower whose requests are never held, see beginRemoval; guarded by mu
+	waiting int                           // number of held requests; guarded by mu
+	changed chan struct{}                 // closed and replaced to wake held requests; guarded by mu
 }
 
-// followerAck is the newest request without entries that a follower agreed to.
+// followerAck describes the latest request without entries that a follower acknowledged.
 type followerAck struct {
 	requestKey
 	at      time.Time
-	lastAck time.Time // when it agreed to anything, heartbeats included
+	lastAck time.Time // when the follower last acknowledged any request, including heartbeats
 }
 
 type requestKey struct{ term, entry, entryTerm, commit uint64 }
 
 const (
-	// maxHold is how long a follower hears nothing but heartbeats. One that has restarted meanwhile learns only then what is committed, unless a
-	// heartbeat has missed it.
+	// maxHold is the longest time for which a follower receives only heartbeats. A follower that restarts during that
+	// time learns the commit index only afterwards, unless a heartbeat to it has failed.
 	maxHold        = 500 * time.Millisecond
 	maxResponseAge = 100 * time.Millisecond
 )
@@ -52,8 +54,8 @@ func newRequestKey(args *raft.AppendEntriesRequest) requestKey {
 	return requestKey{term: args.Term, entry: args.PrevLogEntry, entryTerm: args.PrevLogTerm, commit: args.LeaderCommitIndex}
 }
 
-// hold waits while a request would tell a follower nothing new. It returns true when there are news now, and false when the
-// request is to be sent.
+// hold blocks while args would tell the follower nothing new. It returns true if the caller should give Raft a
+// synthetic success response, and false if the request must be sent.
 func (h *idleSuppressor) hold(id raft.ServerID, args *raft.AppendEntriesRequest) bool {
 	if len(args.Entries) > 0 || isHeartbeat(args) {
 		return false
@@ -76,9 +78,10 @@ func (h *idleSuppressor) hold(id raft.ServerID, args *raft.AppendEntriesRequest)
 	return woken && last.requestKey == newRequestKey(args) && time.Since(last.lastAck) < maxResponseAge
 }
 
-// wait returns true when there are news.
+// wait blocks until the log or the commit index changes, and returns true. It returns false if the deadline passes or
+// the node stops first.
 func (h *idleSuppressor) wait(changed <-chan struct{}, args *raft.AppendEntriesRequest, deadline time.Time) bool {
-	// What came before this was counted as waiting is seen here, what comes later closes news.
+	// This check catches changes from before the request was counted as waiting. Later changes close the channel.
 	if h.stored.Load() != args.PrevLogEntry || h.applied.Load() > args.LeaderCommitIndex {
 		return true
 	}
@@ -93,12 +96,12 @@ func (h *idleSuppressor) wait(changed <-chan struct{}, args *raft.AppendEntriesR
 	return false
 }
 
-// isHeartbeat reports whether a request says nothing of the log, by the sign that raft's transport goes by.
+// isHeartbeat reports whether a request is a heartbeat, using the same criteria as Raft's transport.
 func isHeartbeat(args *raft.AppendEntriesRequest) bool {
 	return args.PrevLogEntry == 0 && args.LeaderCommitIndex == 0 && len(args.Entries) == 0
 }
 
-// recordResponse notes what a follower has heard.
+// recordResponse records a follower's response to a request.
 func (h *idleSuppressor) recordResponse(id raft.ServerID, args *raft.AppendEntriesRequest, success bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -107,7 +110,7 @@ func (h *idleSuppressor) recordResponse(id raft.ServerID, args *raft.AppendEntri
 	case !success || len(args.Entries) > 0:
 		delete(h.acks, id)
 		if known && isHeartbeat(args) {
-			h.notifyLocked() // what is held for it is to be sent
+			h.notifyLocked() // Release the request that is held for this follower.
 		}
 	case !isHeartbeat(args):
 		h.acks[id] = followerAck{requestKey: newRequestKey(args), at: time.Now(), lastAck: time.Now()}
@@ -117,9 +120,9 @@ func (h *idleSuppressor) recordResponse(id raft.ServerID, args *raft.AppendEntri
 	}
 }
 
-// beginRemoval makes sure that a follower learns of its own removal. If a request to it is in progress at that moment, raft stops
-// sending without telling it, and a held request is nearly always in progress. So none is held for this follower, and few are
-// sent. Call the returned function when the removal is complete.
+// beginRemoval ensures that a follower learns of its own removal. If a request to the follower is in progress at that
+// moment, Raft stops replicating without sending the removal, and a held request is almost always in progress. Requests
+// to this follower are therefore not held, and few are sent. Call the returned function when the removal is complete.
 func (h *idleSuppressor) beginRemoval(id raft.ServerID) (done func()) {
 	setLeaving := func(leaving raft.ServerID) {
 		h.mu.Lock()
@@ -131,14 +134,14 @@ func (h *idleSuppressor) beginRemoval(id raft.ServerID) (done func()) {
 	return func() { setLeaving("") }
 }
 
-// notify ends the waiting: an entry was stored, or one was committed.
+// notify wakes the held requests after an entry was stored or committed.
 func (h *idleSuppressor) notify() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.notifyLocked()
 }
 
-// notifyLocked is tell with mu held.
+// notifyLocked is like notify, but the caller must hold mu.
 func (h *idleSuppressor) notifyLocked() {
 	if h.waiting > 0 {
 		close(h.changed)
@@ -146,7 +149,7 @@ func (h *idleSuppressor) notifyLocked() {
 	}
 }
 
-// notifyingLog tells of every entry that is stored.
+// notifyingLog notifies the idleSuppressor of every stored entry.
 type notifyingLog struct {
 	raft.LogStore
 	idle *idleSuppressor
@@ -165,7 +168,7 @@ func (l notifyingLog) StoreLogs(logs []*raft.Log) error {
 	return err
 }
 
-// notifyingFSM tells of every entry that is committed.
+// notifyingFSM notifies the idleSuppressor and the earlySender of every committed entry.
 type notifyingFSM struct {
 	timedFSM
 	idle   *idleSuppressor

@@ -7,12 +7,12 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// emptyRequest is what raft sends again and again: nothing new after this entry.
+// emptyRequest returns a request without entries, like those that an idle Raft leader repeats.
 func emptyRequest(entry, commit uint64) *raft.AppendEntriesRequest {
 	return &raft.AppendEntriesRequest{Term: 3, PrevLogEntry: entry, PrevLogTerm: 3, LeaderCommitIndex: commit}
 }
 
-// Surroundings 14: what a follower has heard is not sent again for a while, and what is new ends the while.
+// A request that a follower has already acknowledged is held until it times out or the log changes.
 func TestIdleSuppressor_holdsRepeatedRequests(t *testing.T) {
 	stopped := make(chan struct{})
 	h := newIdleSuppressor(stopped)
@@ -45,12 +45,12 @@ func TestIdleSuppressor_holdsRepeatedRequests(t *testing.T) {
 			t.Errorf("%s: raft was kept waiting", name)
 		}
 	}
-	// News that came before the request was held count, too.
+	// A change from before the request was held also releases it.
 	h.recordResponse("b-1", emptyRequest(7, 6), true)
 	if !h.hold("b-1", emptyRequest(7, 6)) {
 		t.Error("a request was held although there are news")
 	}
-	// What was refused, or said to another follower or in another term, is no repetition.
+	// A request is not a repetition if the previous one was rejected, went to another follower, or was in another term.
 	h.recordResponse("b-1", emptyRequest(7, 7), false)
 	h.recordResponse("c-1", emptyRequest(7, 7), true)
 	later := emptyRequest(7, 7)
@@ -60,11 +60,11 @@ func TestIdleSuppressor_holdsRepeatedRequests(t *testing.T) {
 	}
 }
 
-// raft may take a follower's silence for agreement only while heartbeats say that it is there.
+// Raft may receive a synthetic response only while heartbeats show that the follower is alive.
 func TestIdleSuppressor_requiresRecentHeartbeat(t *testing.T) {
 	heartbeat := &raft.AppendEntriesRequest{Term: 3}
 	for name, test := range map[string]struct {
-		ackAge  time.Duration // before the news, since when nothing was heard of the follower
+		ackAge  time.Duration // age of the follower's last acknowledgment
 		respond func(h *idleSuppressor)
 		want    bool
 	}{

@@ -9,11 +9,11 @@ import (
 	"domicile/fsm"
 )
 
-// installCounter counts the snapshots that are being received or restored. raft's main loop answers nothing meanwhile, which
-// for a large ledger takes longer than a hung loop is given.
+// installCounter counts the snapshots that are being received or restored. Raft's main loop does not respond during
+// that time, which for a large ledger can exceed the timeout for detecting a hung loop.
 type installCounter struct{ count atomic.Int32 }
 
-// restoringFSM counts restores.
+// restoringFSM counts the restores in progress.
 type restoringFSM struct {
 	*fsm.FSM
 	installing *installCounter
@@ -26,7 +26,7 @@ func (f restoringFSM) Restore(in io.ReadCloser) error {
 	return f.FSM.Restore(in)
 }
 
-// receivingSnapshots counts snapshots that are being written, the node's own included.
+// receivingSnapshots counts the snapshots that are being written, including those that this node takes itself.
 type receivingSnapshots struct {
 	raft.SnapshotStore
 	installing *installCounter

@@ -50,7 +50,7 @@ func TestBatcher_entriesStayWithinLimits(t *testing.T) {
 func TestBatcher_accumulatesWhileAnEntryIsInFlight(t *testing.T) {
 	tests := map[string]struct {
 		inFlight      int64
-		waiting, size int // commands, and how many bytes they have together
+		waiting, size int // number and total size in bytes of the queued commands
 		want          bool
 	}{
 		"idle":                              {0, 1, 10, true},
@@ -70,7 +70,7 @@ func TestBatcher_accumulatesWhileAnEntryIsInFlight(t *testing.T) {
 	}
 }
 
-// A leader whose clock is behind its predecessor's still stamps later times.
+// Timestamps keep increasing even if a leader's clock is behind its predecessor's.
 func TestBatcher_timeNeverGoesBack(t *testing.T) {
 	clock := time.UnixMicro(1_000)
 	applied := directory.Time(5_000)
@@ -95,7 +95,7 @@ func TestCheckApplyLag_rejectsWritesAboveLimit(t *testing.T) {
 		{5_001, 0, 0, true},
 		{90_000, 85_000, 0, false},
 		{90_000, 84_999, 0, true},
-		{90_000, 10, 89_999, false}, // nothing but barriers since a snapshot was restored
+		{90_000, 10, 89_999, false}, // only barriers since a snapshot was restored
 	}
 	for _, test := range tests {
 		err := checkApplyLag(test.commit, test.applied, test.barrierIndex)
@@ -144,7 +144,8 @@ func TestEncodeFailure_roundTrip(t *testing.T) {
 	}
 }
 
-// The founders are a function of the configuration: whichever node answers, no two sets of nodes can found two clusters.
+// The founders depend only on the configuration, so two sets of nodes cannot bootstrap separate clusters, whichever
+// nodes respond.
 func TestMembership_allNodesChooseTheSameFounders(t *testing.T) {
 	seeds := []string{"c:1", "a:1", "e:1", "b:1", "d:1"}
 	want := []string{"a:1", "b:1", "c:1"}
@@ -156,7 +157,7 @@ func TestMembership_allNodesChooseTheSameFounders(t *testing.T) {
 	}
 }
 
-// A majority is of the leader's voters; without any there is none.
+// The quorum is computed from the leader's list of voters. An empty list never has a quorum.
 func TestVerifyQuorum_failsWithoutVoters(t *testing.T) {
 	r := &readConfirmer{self: peer.Address{ID: "a-1", Host: "h:1"}}
 	from := &leader{address: peer.Address{ID: "b-1", Host: "h:2"}}
@@ -168,7 +169,7 @@ func TestVerifyQuorum_failsWithoutVoters(t *testing.T) {
 	}
 }
 
-// raft's own read check may count an acknowledgement that was sent before the read began; nothing here may use it.
+// Raft's VerifyLeader may count an acknowledgment that was sent before the read began, so this package must not use it.
 func TestVerifyLeader_isNotUsed(t *testing.T) {
 	files, err := filepath.Glob("*.go")
 	if err != nil {

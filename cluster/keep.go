@@ -19,11 +19,12 @@ import (
 // catchUpTimeout is how long Keep waits for a running voter to copy the log, if a majority can be reached without that voter.
 const catchUpTimeout = 3 * time.Second
 
-// Keep decides for the data of one voter when nodes differ and no version has a majority. id is a node's name or a Member.ID.
-// That node becomes the leader and demotes other voters until its version has a majority. The nodes that differ then exclude
-// themselves, and the others get their votes back.
+// Keep chooses the data of one voter when nodes have diverged and no version has a majority. id is a node name or a
+// Member.ID. That node becomes the leader and demotes other voters until its version has a majority. The nodes with
+// different data then exclude themselves, and the remaining nodes become voters again.
 //
-// The error is KindNotFound if there is no such member, and KindConflict if there is nothing to decide or the node cannot be kept.
+// The error is of kind KindNotFound if the member does not exist, and KindConflict if there is nothing to decide or the
+// node cannot be kept.
 func (n *Node) Keep(ctx context.Context, id, actor string) error {
 	members := n.surveyHealth(ctx)
 	i := slices.IndexFunc(members, func(m directory.Member) bool { return m.ID == id || m.Node == id })
@@ -62,13 +63,14 @@ func (s *session) handleKeep(ctx context.Context, r *wire.Reader, _ *wire.Writer
 	return s.node.resolveDivergence(ctx, id, actor)
 }
 
-// resolveDivergence demotes voters until a majority has this node's data. The node must be the leader and have the given id.
+// resolveDivergence demotes voters until a majority has this node's data. This node must be the leader and have the
+// given ID.
 func (n *Node) resolveDivergence(ctx context.Context, id, actor string) error {
 	if n.raft.State() != raft.Leader || id != string(n.self.ID) {
 		return errNotLeader
 	}
 	select {
-	case n.keeping <- struct{}{}: // Two runs would each demote by a poll that the other has outdated.
+	case n.keeping <- struct{}{}: // Concurrent runs would demote voters based on stale polls.
 		defer func() { <-n.keeping }()
 	case <-ctx.Done():
 		return unavailableError(ctx.Err(), "another request to keep this node is still running")
@@ -78,7 +80,7 @@ func (n *Node) resolveDivergence(ctx context.Context, id, actor string) error {
 		s = subjectEntries
 	}
 	if n.divergence.splitIndex(s).Load() == 0 {
-		return nil // An earlier request has done it.
+		return nil // An earlier request has already resolved the divergence.
 	}
 	// A voter that starts to copy the log now may end the dispute even if this request fails.
 	n.logger.Warn("an operator chose to keep this node's data", "actor", actor)
@@ -101,7 +103,7 @@ func (n *Node) resolveDivergence(ctx context.Context, id, actor string) error {
 
 // dropLog takes a snapshot and deletes the log before it. New nodes then copy this node's state, which its log may not reproduce.
 func (n *Node) dropLog(ctx context.Context) error {
-	// A node that differs must be excluded first, or the snapshot could replace the data that it has to keep.
+	// Wait until diverged nodes are excluded. Otherwise the snapshot could overwrite the data that they must preserve.
 	for slices.ContainsFunc(n.participants(ctx), func(m directory.Member) bool { return m.Divergence != directory.DivergenceNone }) {
 		if err := pause.For(ctx, disputeInterval); err != nil {
 			return err
@@ -121,11 +123,12 @@ func (n *Node) dropLog(ctx context.Context) error {
 	case err := <-done:
 		return err
 	case <-ctx.Done():
-		return nil // A large snapshot outlasts the request, and continues.
+		return nil // A large snapshot continues in the background after the request ends.
 	}
 }
 
-// demoteNext takes one step: it waits for a node, demotes a voter, or ends the dispute if this node has a majority.
+// demoteNext performs one step of resolveDivergence. It waits for a node, demotes a voter, or ends the dispute if this
+// node has a majority.
 func (n *Node) demoteNext(ctx context.Context, s subject, catchUpDeadline time.Time) error {
 	own, ok := n.pollCheckpoint(s)
 	if term, _ := n.leadership.establishedTerm(); term == 0 || !ok {
@@ -140,7 +143,7 @@ func (n *Node) demoteNext(ctx context.Context, s subject, catchUpDeadline time.T
 		return directory.Errorf(directory.KindConflict, "", "a majority of the voters now has other data than %s", n.identity.Node)
 	}
 	members := n.participants(ctx)
-	if ctx.Err() != nil { // The voters are silent because the request has ended.
+	if ctx.Err() != nil { // The voters did not respond because the request has ended.
 		return unavailableError(ctx.Err(), "the voters could not be changed in time; try again")
 	}
 	var down []string
@@ -148,13 +151,13 @@ func (n *Node) demoteNext(ctx context.Context, s subject, catchUpDeadline time.T
 		switch {
 		case !slices.Contains(poll.SilentVoters(), member.ID):
 		case s == subjectState:
-			// It would get its vote back without being compared, and could outvote this node later.
+			// The node would become a voter again without being compared, and could outvote this node later.
 			return directory.Errorf(directory.KindConflict, "", "%s has not been compared yet: if it is running, try again in a minute; "+
 				"otherwise start it, or remove it", member.Node)
 		case member.State != directory.MemberUp:
 			down = append(down, member.ID)
 		case !poll.CanDemote() || time.Now().Before(catchUpDeadline):
-			return waitForCatchUp(ctx, member.Node) // It is copying this node's log, and the majority may need it.
+			return waitForCatchUp(ctx, member.Node) // The node is copying the log, and may be needed for a majority.
 		}
 	}
 	demoted := raft.ServerID(poll.NextDemotion(down))
@@ -165,7 +168,7 @@ func (n *Node) demoteNext(ctx context.Context, s subject, catchUpDeadline time.T
 	return nil
 }
 
-// waitForCatchUp pauses while a node catches up, and fails if the request ends first.
+// waitForCatchUp sleeps briefly to let a node catch up. It returns an error if ctx is done first.
 func waitForCatchUp(ctx context.Context, node string) error {
 	if err := pause.For(ctx, disputeInterval); err != nil {
 		return unavailableError(err, "%s has not caught up yet; try again", node)

@@ -14,7 +14,8 @@ import (
 	"domicile/cluster/raftfix"
 )
 
-// leader is who leads, as far as this node knows. changed is closed when that is no longer so.
+// leader identifies the current leader as far as this node knows. The changed channel is closed when the leader
+// changes.
 type leader struct {
 	address peer.Address
 	self    bool
@@ -23,14 +24,15 @@ type leader struct {
 
 func (l *leader) isKnown() bool { return l.address.ID != "" }
 
-// Between two tries with the same leader: its connection broke, or it is trying to hand over.
+// Backoff limits for retries with the same leader, whose connection may have failed or which may be transferring
+// leadership.
 const (
 	minRetryDelay = 5 * time.Millisecond
 	maxRetryDelay = 200 * time.Millisecond
 )
 
-// waitBeforeRetry waits for another leader or, while there is one, for a pause that grows with each try. The error says that ctx
-// ended or the node stopped.
+// waitBeforeRetry waits until the leader changes. If a leader is known, it waits at most for backoff, which it doubles
+// on each call. It returns an error if ctx is done or the node stops.
 func (l *leader) waitBeforeRetry(ctx context.Context, stopped <-chan struct{}, backoff *time.Duration) error {
 	var retry <-chan time.Time
 	if l.isKnown() {
@@ -54,20 +56,21 @@ func (l *leader) waitBeforeRetry(ctx context.Context, stopped <-chan struct{}, b
 
 var errStopped = errors.New("this node has stopped")
 
-// leadership follows who leads, and does what a new leader owes before it may answer for reads.
+// leadership tracks the current leader, and commits the barrier that a new leader needs before it can confirm reads.
 type leadership struct {
 	raft    *raft.Raft
 	self    peer.Address
 	logger  *slog.Logger
 	metrics *metrics
-	// transfers observes the barrier. Without a barrier no read is confirmed, so no request gets as far as a write.
+	// transfers detects a stuck leadership transfer from rejected barriers. Watching writes is not enough, because
+	// without a barrier no read is confirmed and requests fail before they write.
 	transfers   *raftfix.TransferWatch
 	hasChecksum func() bool
 
-	// established is the term in which this node leads and has committed and applied an entry of its own; 0 when it does
-	// not. It may be cleared late: term compares it with raft's own term. Written under mu.
+	// established is the term in which this node is the leader and has committed and applied an entry of its own, or 0.
+	// It may be cleared late, so establishedTerm compares it with Raft's current term. Writers must hold mu.
 	established atomic.Uint64
-	// barrierIndex is an index that was applied when this node was last established.
+	// barrierIndex is an index that had been applied when this node last established its leadership.
 	barrierIndex atomic.Uint64
 	current      atomic.Pointer[leader]
 
@@ -81,8 +84,8 @@ func newLeadership(self peer.Address, logger *slog.Logger, metrics *metrics) *le
 	return l
 }
 
-// run follows raft until ctx ends. It is the one reader of notify, on which raft's main loop blocks: so it never waits for
-// anything itself.
+// run tracks Raft's leadership changes until ctx is done. It must never block, because it is the only reader of notify,
+// and Raft's main loop blocks on that channel.
 func (l *leadership) run(ctx context.Context, notify <-chan bool) {
 	observations := make(chan raft.Observation, 64)
 	observer := raft.NewObserver(observations, false, func(o *raft.Observation) bool {
@@ -122,7 +125,7 @@ func (l *leadership) run(ctx context.Context, notify <-chan bool) {
 	}
 }
 
-// refresh takes over who raft says is the leader.
+// refresh updates the current leader from Raft.
 func (l *leadership) refresh() {
 	server, id := l.raft.LeaderWithID()
 	next := &leader{self: id == l.self.ID, changed: make(chan struct{})}
@@ -140,8 +143,8 @@ func (l *leadership) refresh() {
 	close(old.changed)
 }
 
-// establish commits a barrier in the new leader's term. Until it is applied, entries of earlier terms that were
-// acknowledged may be missing from the state, so no read is answered before.
+// establish commits a barrier in the new leader's term. No read is confirmed until the barrier is applied, because the
+// state may still lack acknowledged entries of earlier terms.
 func (l *leadership) establish(ctx context.Context) {
 	for ctx.Err() == nil {
 		term, last := l.raft.CurrentTerm(), l.raft.LastIndex()
@@ -155,7 +158,7 @@ func (l *leadership) establish(ctx context.Context) {
 		if l.raft.State() != raft.Leader {
 			return
 		}
-		// A transfer that is being tried, most likely. It ends within an election timeout.
+		// A leadership transfer is probably in progress. It ends within an election timeout.
 		select {
 		case <-ctx.Done():
 		case <-time.After(20 * time.Millisecond):
@@ -163,8 +166,8 @@ func (l *leadership) establish(ctx context.Context) {
 	}
 }
 
-// commitBarrier returns once an entry of this term is applied. With a running checksum, that entry is a marker: nodes can then compare
-// past the point where leadership changed, even if nothing more is written.
+// commitBarrier returns once an entry of the current term is applied. If the ledger has a running checksum, that entry
+// is a marker, so that nodes can compare checksums past the leadership change even if nothing else is written.
 func (l *leadership) commitBarrier(ctx context.Context) error {
 	if !l.hasChecksum() {
 		// The entries before the barrier may raise the level.
@@ -175,7 +178,8 @@ func (l *leadership) commitBarrier(ctx context.Context) error {
 	return await(ctx, appendMarker(l.raft, ""))
 }
 
-// setEstablished does nothing once ctx has ended, so that a term that is over cannot overwrite its successor.
+// setEstablished sets the established term. It does nothing if ctx is done, so that a finished term cannot overwrite a
+// later one.
 func (l *leadership) setEstablished(ctx context.Context, term uint64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -186,7 +190,8 @@ func (l *leadership) setEstablished(ctx context.Context, term uint64) {
 	l.changes = make(chan struct{})
 }
 
-// establishedTerm returns the term in which this node may answer for reads now, or 0 and a channel that closes when to ask again.
+// establishedTerm returns the term in which this node can confirm reads as the leader. If there is none, it returns 0
+// and a channel that is closed when the caller should check again.
 func (l *leadership) establishedTerm() (uint64, <-chan struct{}) {
 	l.mu.Lock()
 	changed := l.changes
@@ -198,8 +203,8 @@ func (l *leadership) establishedTerm() (uint64, <-chan struct{}) {
 	return term, nil
 }
 
-// await returns the future's error, or ctx's if that ends first. raft leaves futures unresolved when it shuts down, so never
-// wait for one without a context.
+// await waits for the future and returns its error, or ctx.Err() if ctx is done first. Raft leaves futures unresolved
+// when it shuts down, so never wait for one without a context.
 func await(ctx context.Context, future raft.Future) error {
 	done := make(chan error, 1)
 	go func() { done <- future.Error() }()

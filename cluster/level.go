@@ -9,11 +9,11 @@ import (
 	"domicile/fsm/command"
 )
 
-// levelInterval is between two looks at the ledger's level.
+// levelInterval is the time between checks of the ledger's level.
 const levelInterval = 100 * time.Millisecond
 
-// raiseLevelLoop raises the ledger's level, while this node leads, as far as every member supports it. A member that does not
-// answer counts as one that supports nothing new: it may come back as it was.
+// raiseLevelLoop raises the ledger's level to the highest one that all nodes support, while this node is the leader. An
+// unreachable node blocks the raise, because it may come back with its old release.
 func (n *Node) raiseLevelLoop(ctx context.Context) {
 	ticker := time.NewTicker(levelInterval)
 	defer ticker.Stop()
@@ -26,7 +26,7 @@ func (n *Node) raiseLevelLoop(ctx context.Context) {
 		}
 		current := n.fsm.View().Level()
 		if current >= command.MaxLevel {
-			return // a level never falls
+			return // The level never decreases.
 		}
 		if term, _ := n.leadership.establishedTerm(); term == 0 {
 			continue
@@ -44,8 +44,8 @@ func (n *Node) raiseLevelLoop(ctx context.Context) {
 	}
 }
 
-// supportedLevel returns the highest level that every member can apply, and the name of a member that keeps it from being this
-// binary's.
+// supportedLevel returns the highest level that every node supports. If that is below this binary's level, laggard
+// names a node that is responsible.
 func (n *Node) supportedLevel(ctx context.Context) (level uint64, laggard string) {
 	level = command.MaxLevel
 	for _, server := range n.members.servers() {
@@ -63,8 +63,8 @@ func (n *Node) supportedLevel(ctx context.Context) (level uint64, laggard string
 	return level, laggard
 }
 
-// awaitLevel waits until the ledger has the level that a command needs: a moment after a region was founded, or until the
-// last member of an upgrade runs the new release.
+// awaitLevel waits until the ledger has the level that a command needs. This takes a moment after a region is
+// bootstrapped. During an upgrade, it takes until the last node runs the new release.
 func (n *Node) awaitLevel(ctx context.Context, level uint64) error {
 	for n.fsm.View().Level() < level {
 		select {

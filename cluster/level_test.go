@@ -10,7 +10,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// The level rises once every member says that it supports it: a member that is down may come back with an old release.
+// The level is raised only when every node reports that it supports it, because a node that is down may come back with
+// an old release.
 func TestLevel_waitsForEveryMember(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitReady()
@@ -24,8 +25,8 @@ func TestLevel_waitsForEveryMember(t *testing.T) {
 	}
 	clustertest.Eventually(t, "the level rises", risen, nil)
 
-	// A later release would find this ledger: one node away, it must not raise anything. The same rule is asked directly,
-	// because this binary knows no higher level.
+	// While a node is down, a later release must not raise the level. This binary knows no higher level, so the test
+	// calls the rule directly.
 	leader, down := c.Leader(), c.Followers()[0]
 	c.Kill(down)
 	if level, laggard := c.Node(leader).SupportedLevel(t.Context()); level >= command.MaxLevel || laggard != c.Name(down) {
@@ -38,7 +39,7 @@ func TestLevel_waitsForEveryMember(t *testing.T) {
 	}, nil)
 }
 
-// What needs a level that is not in force waits, and is refused in time.
+// A command that needs a higher level waits for it, and is rejected after a timeout.
 func TestLevel_commandsWaitForTheirLevel(t *testing.T) {
 	c := clustertest.New(t, 1, clustertest.Options{})
 	c.WaitReady()
@@ -47,7 +48,7 @@ func TestLevel_commandsWaitForTheirLevel(t *testing.T) {
 	if err := c.Node(0).AwaitLevel(ctx, command.MaxLevel+1); directory.KindOf(err) != directory.KindUnavailable {
 		t.Errorf("a command of a level to come: %v", err)
 	}
-	// In force a moment after a cluster is founded; until then the write waits.
+	// The level is raised shortly after the cluster is bootstrapped. The write waits until then.
 	if _, err := c.Node(0).Propose(t.Context(), command.Command{Payload: &command.AckMessages{}}); err != nil {
 		t.Errorf("a command of the newest level: %v", err)
 	}

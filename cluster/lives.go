@@ -10,24 +10,25 @@ import (
 	"domicile/cluster/peer"
 )
 
-// unreachableAfter is how long a member may leave its leader without an answer before this is logged.
+// unreachableAfter is how long a node may fail to respond to the leader before it is logged as unreachable.
 const unreachableAfter = 2 * time.Second
 
-// livenessTracker is what a leader has said of the members: each event gets one line, however often raft tries again.
+// livenessTracker remembers which nodes the leader has logged as unreachable, so that each change is logged once, no
+// matter how often Raft retries.
 type livenessTracker struct {
-	started     time.Time                   // when this node began to lead, or to run again after a pause
-	lastCheck   time.Time                   // when report ran last
-	firstSeen   map[raft.ServerID]time.Time // since when each has been a member, as far as this node has seen while it led
-	unreachable map[raft.ServerID]time.Time // members that do not answer, since when
+	started     time.Time                   // when this node became the leader or resumed after a pause
+	lastCheck   time.Time                   // when logChanges last ran
+	firstSeen   map[raft.ServerID]time.Time // when this leader first saw each node in the configuration
+	unreachable map[raft.ServerID]time.Time // last contact with each unreachable node
 }
 
 func newLivenessTracker() livenessTracker {
 	return livenessTracker{started: time.Now(), firstSeen: make(map[raft.ServerID]time.Time), unreachable: make(map[raft.ServerID]time.Time)}
 }
 
-// logChanges says which members have stopped or begun again to answer.
+// logChanges logs the nodes that have become unreachable or reachable again.
 func (l *livenessTracker) logChanges(m *membership) {
-	if now := time.Now(); now.Sub(l.lastCheck) > unreachableAfter/2 { // it is this node that was silent
+	if now := time.Now(); now.Sub(l.lastCheck) > unreachableAfter/2 { // This node itself was paused.
 		l.started, l.lastCheck = now, now
 	} else {
 		l.lastCheck = now

@@ -20,18 +20,18 @@ import (
 )
 
 const (
-	// maxVoters bounds the electorate: every further vote makes writes slower and hardly safer. Members beyond it follow
-	// without a vote.
+	// maxVoters limits the number of voters, because more voters make writes slower and hardly any safer. Additional
+	// nodes remain non-voters.
 	maxVoters = 7
-	// promoteLag is how many entries a member may lag behind and still count as keeping up.
+	// promoteLag is the number of entries by which a node may lag and still count as caught up.
 	promoteLag = 1_000
 
-	reconcileInterval = 250 * time.Millisecond // between two looks at the members
-	// configChangeTimeout bounds a change of the configuration, which needs a commit.
+	reconcileInterval = 250 * time.Millisecond // time between checks of the members
+	// configChangeTimeout is the timeout for a configuration change, which requires a commit.
 	configChangeTimeout = 10 * time.Second
 )
 
-// membership founds the cluster or joins it, lets others join, and gives members their vote.
+// membership bootstraps or joins the cluster, admits new nodes, and promotes them to voters.
 type membership struct {
 	config       Config
 	identity     seal.Identity
@@ -44,23 +44,23 @@ type membership struct {
 	stable       raft.StableStore
 	leadership   *leadership
 	removals     *removals
-	disputedAt   func() uint64 // Not 0 in a dispute, which new voters would decide by copying the leader.
+	disputedAt   func() uint64 // nonzero during a dispute, which new voters would decide by copying the leader's data
 	logger       *slog.Logger
 
-	joining  atomic.Bool // this node was never a member
-	admitted atomic.Bool // a leader has confirmed that it committed this node's entry
+	joining  atomic.Bool // this node has never been a member
+	admitted atomic.Bool // a leader has confirmed that this node's addition is committed
 
-	// tend's own:
-	caughtUpSince map[raft.ServerID]time.Time          // members without a vote that keep up, since when
-	lastAddresses map[raft.ServerID]raft.ServerAddress // as the configuration had them last
-	removalLogged bool                                 // this node is no member any more, and has said so
+	// These fields are used only by reconcileLoop.
+	caughtUpSince map[raft.ServerID]time.Time          // when each non-voter caught up
+	lastAddresses map[raft.ServerID]raft.ServerAddress // addresses in the previously seen configuration
+	removalLogged bool                                 // this node's removal has been logged
 }
 
 func (m *membership) servers() []raft.Server {
 	return m.raft.GetConfiguration().Configuration().Servers
 }
 
-// ownEntry returns this node's entry in the configuration.
+// ownEntry returns this node's entry in the Raft configuration.
 func (m *membership) ownEntry() (raft.Server, bool) {
 	servers := m.servers()
 	i := slices.IndexFunc(servers, func(s raft.Server) bool { return s.ID == m.self.ID })
@@ -70,7 +70,8 @@ func (m *membership) ownEntry() (raft.Server, bool) {
 	return servers[i], true
 }
 
-// handleJoin serves callJoin: region and cluster were checked in the handshake, the name against the certificate in the hello.
+// handleJoin serves callJoin. The TLS handshake has already verified the caller's region and cluster, and its name was
+// checked against its certificate when it connected.
 func (s *session) handleJoin(ctx context.Context, r *wire.Reader, _ *wire.Writer) error {
 	joiner := peer.ParseAddress(raft.ServerAddress(r.Text()))
 	if err := r.Done(); err != nil {
@@ -85,8 +86,9 @@ func (s *session) handleJoin(ctx context.Context, r *wire.Reader, _ *wire.Writer
 	return s.node.members.admit(ctx, joiner)
 }
 
-// admit makes a node a member without a vote. A node that lost its data directory comes as another incarnation; its former
-// self is removed first, unless that still answers: then two machines use one certificate.
+// admit adds a node as a non-voter. A node that lost its data directory joins as a new incarnation, and its previous
+// incarnation is removed first. If the previous incarnation still responds, two machines share a certificate, and admit
+// returns an error.
 func (m *membership) admit(ctx context.Context, joiner peer.Address) error {
 	term, _ := m.leadership.establishedTerm()
 	if term == 0 {
@@ -119,14 +121,14 @@ func (m *membership) admit(ctx context.Context, joiner peer.Address) error {
 	return m.addServer(ctx, raft.Nonvoter, joiner)
 }
 
-// awaitCommit waits until this node, as the leader of a term, has committed all entries that it has now.
+// awaitCommit waits until this node, as the leader of term, has committed all entries that are currently in its log.
 func (m *membership) awaitCommit(ctx context.Context, term uint64) error {
 	for last := m.raft.LastIndex(); m.raft.CommitIndex() < last; {
 		if err := pause.For(ctx, startInterval); err != nil {
 			return err
 		}
 	}
-	if m.raft.CurrentTerm() != term { // A later leader may have replaced them.
+	if m.raft.CurrentTerm() != term { // A later leader may have replaced the entries.
 		return errNotLeader
 	}
 	return nil
@@ -149,8 +151,8 @@ func (m *membership) call(ctx context.Context, to peer.Address, kind peer.Kind) 
 	return decodeResponse(body)
 }
 
-// reconcileLoop looks after the members while this node leads, until ctx ends: it says who is silent, writes new addresses into the
-// configuration, and gives votes.
+// reconcileLoop maintains the membership until ctx is done. While this node is the leader, it logs unreachable nodes,
+// completes removals, updates changed addresses in the configuration, and promotes non-voters.
 func (m *membership) reconcileLoop(ctx context.Context) {
 	ticker := time.NewTicker(reconcileInterval)
 	defer ticker.Stop()
@@ -175,7 +177,8 @@ func (m *membership) reconcileLoop(ctx context.Context) {
 	}
 }
 
-// syncConfiguration notes addresses that were changed in the configuration, and says once that this node was taken out of it.
+// syncConfiguration updates the peer link with the changes in the Raft configuration. It also logs a warning, once, if
+// this node was removed.
 func (m *membership) syncConfiguration() {
 	servers := m.servers()
 	for _, server := range servers {
@@ -198,8 +201,8 @@ func (m *membership) syncConfiguration() {
 	m.removalLogged = removed
 }
 
-// updateAddress writes the address of a member that has moved into the configuration, and reports whether there was one: one
-// change at a time. Until then only those that have met the member find it.
+// updateAddress writes the new address of one node that has moved into the configuration, and reports whether there was
+// such a node. Until then, only peers that have been in contact with the node can reach it.
 func (m *membership) updateAddress(ctx context.Context) bool {
 	for _, server := range m.servers() {
 		host := m.link.LastAddress(server.ID)
@@ -218,8 +221,8 @@ func (m *membership) updateAddress(ctx context.Context) bool {
 	return false
 }
 
-// promote gives a vote to a member that has kept up for Timing.Promote. raft itself would count a new voter at once, however
-// far behind, and so endanger the quorum.
+// promote turns a non-voter into a voter once it has kept up for Timing.Promote. Raft counts a new voter immediately,
+// no matter how far behind it is, so adding it as a voter from the start would endanger the quorum.
 func (m *membership) promote(ctx context.Context) {
 	if len(m.voters()) >= maxVoters || m.disputedAt() != 0 {
 		return
@@ -237,7 +240,7 @@ func (m *membership) promote(ctx context.Context) {
 	}
 }
 
-// isPromotable reports whether a member without a vote has kept up for long enough.
+// isPromotable reports whether a non-voter has kept up for long enough to be promoted.
 func (m *membership) isPromotable(ctx context.Context, server raft.Server) bool {
 	if p, problem := m.checkProgress(ctx, server); problem != "" || p.Divergence != directory.DivergenceNone {
 		delete(m.caughtUpSince, server.ID)
@@ -255,7 +258,7 @@ func (m *membership) voters() []raft.Server {
 	return slices.DeleteFunc(slices.Clone(m.servers()), func(s raft.Server) bool { return s.Suffrage != raft.Voter })
 }
 
-// remove takes a member out of the region; id is a node's name or a server id.
+// remove removes a node from the region. id is a node name or a server ID.
 func (m *membership) remove(ctx context.Context, id, actor string) error {
 	if term, _ := m.leadership.establishedTerm(); term == 0 {
 		return errNotLeader
@@ -271,18 +274,18 @@ func (m *membership) remove(ctx context.Context, id, actor string) error {
 		}
 	}
 	if servers[i].ID == m.self.ID {
-		// The leader hands over first; its successor is asked again.
+		// The leader transfers leadership first, and the caller retries with the new leader.
 		if err := m.handOver(ctx, ""); err != nil {
 			return fmt.Errorf("hand over before leaving: %w", err)
 		}
 		return errNotLeader
 	}
-	step := func() error { return m.removeServer(ctx, servers[i]) } // until the ledger remembers, that is all
+	step := func() error { return m.removeServer(ctx, servers[i]) } // sufficient while the ledger does not record removals
 	if m.removals.isSupported() {
 		if err := m.removals.block(ctx, servers[i].ID, actor); err != nil {
 			return err
 		}
-		step = func() error { m.advanceRemoval(ctx); return nil } // tend does what is left
+		step = func() error { m.advanceRemoval(ctx); return nil } // reconcileLoop does the remaining steps.
 	}
 	if err := step(); err != nil {
 		return fmt.Errorf("remove %q: %w", id, err)
@@ -291,8 +294,9 @@ func (m *membership) remove(ctx context.Context, id, actor string) error {
 	return nil
 }
 
-// checkQuorumWithout refuses the loss of a voter that the others need: of those that would remain, a majority must answer and
-// keep up, or nothing could be committed any more, not even their return.
+// checkQuorumWithout returns an error if the cluster cannot afford to lose the given voter. A majority of the remaining
+// voters must be reachable and caught up. Otherwise nothing could be committed anymore, not even a configuration change
+// to repair the cluster.
 func (m *membership) checkQuorumWithout(ctx context.Context, leaving raft.Server) error {
 	others := slices.DeleteFunc(m.voters(), func(s raft.Server) bool { return s.ID == leaving.ID })
 	if len(others) == 0 {

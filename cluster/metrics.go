@@ -9,7 +9,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-// metrics are the node's own signals; raft's and the disk's stand beside them.
+// metrics holds the node's own metrics. Raft and the storage layer have theirs separately.
 type metrics struct {
 	gauges []prometheus.Collector
 
@@ -55,7 +55,7 @@ func newMetrics(n *Node) *metrics {
 	}
 }
 
-// gauges read the node when they are collected.
+// gauges returns the gauges that read the node's state at collection time.
 func (n *Node) gauges() []prometheus.Collector {
 	gauge := func(name, help string, read func() float64) prometheus.Collector {
 		return prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "domicile_cluster_" + name, Help: help}, read)
@@ -100,7 +100,7 @@ func (n *Node) gauges() []prometheus.Collector {
 			return n.ledgerClockOffset().Seconds()
 		}),
 		gauge("certificate_expiry_timestamp_seconds", "When the node's certificate expires.", func() float64 {
-			_ = n.config.Credentials.Refresh() // else the present one counts on
+			_ = n.config.Credentials.Refresh() // On error, the current certificate remains in use.
 			return float64(n.config.Credentials.NotAfter().Unix())
 		}),
 	}
@@ -124,7 +124,7 @@ func (m *metrics) observeProposal(took time.Duration, err error) {
 	m.proposeSeconds.WithLabelValues(outcome).Observe(took.Seconds())
 }
 
-// Metrics returns the node's collectors, the disk's included, for registration by the caller.
+// Metrics returns the node's collectors, including those of the storage layer. The caller registers them.
 func (n *Node) Metrics() []prometheus.Collector {
 	m := n.metrics
 	own := []prometheus.Collector{

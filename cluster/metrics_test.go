@@ -8,7 +8,7 @@ import (
 	"domicile/cluster"
 )
 
-// metricValue reads one of a node's counters or gauges.
+// metricValue returns the value of one of a node's counters or gauges.
 func metricValue(t *testing.T, node *cluster.Node, name string) float64 {
 	t.Helper()
 	registry := prometheus.NewPedanticRegistry()

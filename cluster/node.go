@@ -24,11 +24,13 @@ import (
 	"domicile/internal/seal"
 )
 
-// Exit codes of a node that cannot go on. A supervisor restarts it after either.
+// Exit codes for fatal errors. A supervisor restarts the node after either one.
 const (
-	// ExitStalled is a disk that hangs or fails to write, or a fault of the library that only a restart mends.
+	// ExitStalled means that the disk hung or failed a write, or that the Raft library is in a state that only a
+	// restart can fix.
 	ExitStalled = 75
-	// ExitHalted is an entry that this node must not apply: of another region, or of a newer release.
+	// ExitHalted means that the log has an entry that this node must not apply, because it belongs to another region or
+	// a newer release.
 	ExitHalted = 78
 )
 
@@ -59,21 +61,21 @@ type Node struct {
 
 	divergence  divergence
 	comparisons comparisons
-	keeping     chan struct{} // of capacity 1; full while Keep demotes voters
+	keeping     chan struct{} // capacity 1; full while Keep demotes voters
 
-	intercept func(raftfix.Network) raftfix.Network // set by tests, to delay single requests
+	intercept func(raftfix.Network) raftfix.Network // set by tests to delay individual requests
 
 	proposals   gate
 	installing  installCounter
 	backlog     backlog
-	clockOffset atomic.Int64 // microseconds that the ledger's time is ahead of this node's clock
-	clockWarned atomic.Int64 // when the log said so last, unix nanoseconds
+	clockOffset atomic.Int64 // how far the ledger's time is ahead of this node's clock, in microseconds
+	clockWarned atomic.Int64 // when the last clock warning was logged, in Unix nanoseconds
 	draining    atomic.Bool
 	leaving     atomic.Bool
 	signedOff   atomic.Bool // see signOff
 
-	stopped  chan struct{}          // closed when the node stops for good
-	stopRaft func() <-chan struct{} // shuts raft down; the channel is closed when it no longer uses the disk
+	stopped  chan struct{}          // closed when the node stops
+	stopRaft func() <-chan struct{} // shuts down Raft; the returned channel is closed once Raft no longer uses the disk
 	stopOnce sync.Once
 	cancel   context.CancelFunc
 	work     sync.WaitGroup
@@ -85,8 +87,8 @@ var (
 	_ state.Viewer     = (*Node)(nil)
 )
 
-// New checks the configuration and returns a node that has opened neither disk nor network: what is built on it can be built
-// before Start.
+// New validates the configuration and returns a node without opening the disk or the network. This lets callers
+// construct the node's dependents before they call Start.
 func New(config Config) (*Node, error) {
 	config, err := config.withDefaults()
 	if err != nil {
@@ -107,7 +109,7 @@ func New(config Config) (*Node, error) {
 	}, nil
 }
 
-// Start is New and then the node's own Start.
+// Start creates a node with New and starts it.
 func Start(ctx context.Context, config Config) (*Node, error) {
 	return start(ctx, config, storage.DefaultSettings())
 }
@@ -123,8 +125,9 @@ func start(ctx context.Context, config Config, settings storage.Settings) (*Node
 	return n, nil
 }
 
-// Start opens the data directory and then, in the background, creates a cluster, joins one, or continues as the member it was.
-// It refuses a data directory of another region, cluster or node. ctx applies to the start only; Shutdown stops the node.
+// Start opens the data directory. Then, in the background, the node bootstraps a cluster, joins one, or resumes its
+// existing membership. Start rejects a data directory of another region, cluster or node. ctx applies only to startup;
+// use Shutdown to stop the node.
 func (n *Node) Start(ctx context.Context) error { return n.start(ctx, storage.DefaultSettings()) }
 
 func (n *Node) start(ctx context.Context, settings storage.Settings) (err error) {
@@ -185,7 +188,7 @@ func (n *Node) start(ctx context.Context, settings storage.Settings) (err error)
 	return nil
 }
 
-// instrumentedFSM is the state machine with what the node wants to know of it.
+// instrumentedFSM returns the state machine, wrapped to measure apply times and count restores.
 func (n *Node) instrumentedFSM() timedFSM {
 	return timedFSM{restoringFSM{FSM: n.fsm, installing: &n.installing}, &n.backlog}
 }
@@ -219,21 +222,21 @@ func (n *Node) raftConfig() *raft.Config {
 	config.LocalID = n.self.ID
 	config.HeartbeatTimeout = n.config.Timing.Heartbeat
 	config.ElectionTimeout = n.config.Timing.Election
-	config.LeaderLeaseTimeout = n.config.Timing.Lease - 1 // stays below the heartbeat timeout when begin shortens that
+	config.LeaderLeaseTimeout = n.config.Timing.Lease - 1 // stays below the heartbeat timeout when startFirstElection shortens it
 	config.CommitTimeout = n.config.Timing.Commit
 	config.SnapshotThreshold = n.config.SnapshotThreshold
 	config.SnapshotInterval = n.config.SnapshotInterval
 	config.TrailingLogs = n.config.TrailingLogs
-	config.ShutdownOnRemove = false // a removed node stays aside and says so
+	config.ShutdownOnRemove = false // A removed node keeps running and reports its removal.
 	config.NoLegacyTelemetry = true
-	config.NoSnapshotRestoreOnStart = true // storage did
+	config.NoSnapshotRestoreOnStart = true // storage.Open has already restored the snapshot.
 	config.NotifyCh = n.notify
 	config.Logger = newRaftLogger(n.logger)
 	// RestoreCommittedLogs stays off: it hangs NewRaft when more than 8,192 entries follow the snapshot.
 	return config
 }
 
-// initComponents makes the parts that stand on raft.
+// initComponents creates the components that depend on Raft.
 func (n *Node) initComponents(joining bool) {
 	timing := n.config.Timing
 	n.callers = peer.NewClient(n.link)
@@ -273,7 +276,7 @@ func (n *Node) initComponents(joining bool) {
 	n.monitor = newMonitor(n)
 }
 
-// run starts the node's goroutines; close waits for them.
+// run starts the node's goroutines. The close method waits for them.
 func (n *Node) run() {
 	ctx, cancel := context.WithCancel(context.Background())
 	n.cancel = cancel
@@ -295,13 +298,14 @@ func (n *Node) run() {
 }
 
 const (
-	// maxClockOffset is tolerated without a warning. Others judge our tokens with about a minute's tolerance, and we judge theirs with five.
+	// maxClockOffset is the largest clock skew that does not cause a warning. Other systems typically validate our
+	// tokens with a tolerance of about one minute, and we validate theirs with five minutes.
 	maxClockOffset       = 5 * time.Second
 	clockWarningInterval = time.Minute
 )
 
-// warnOnClockSkew logs, once a minute, that this node's clock and the leader's differ. A node cannot know which of the two is
-// wrong, so it continues to work.
+// warnOnClockSkew logs a warning, at most once a minute, if this node's clock differs from the leader's. The node keeps
+// working, because it cannot know which clock is wrong.
 func (n *Node) warnOnClockSkew() {
 	offset := n.ledgerClockOffset()
 	if offset.Abs() <= maxClockOffset {
@@ -315,7 +319,8 @@ func (n *Node) warnOnClockSkew() {
 		"offset", offset.Round(time.Millisecond))
 }
 
-// refreshLoop confirms this node's state regularly even without reads, so that it may continue to serve local views.
+// refreshLoop confirms this node's state periodically, even without reads, so that the node can keep serving local
+// views.
 func (n *Node) refreshLoop(ctx context.Context) {
 	interval := min(500*time.Millisecond, n.config.Timing.Cutoff/4)
 	ticker := time.NewTicker(interval)
@@ -323,7 +328,7 @@ func (n *Node) refreshLoop(ctx context.Context) {
 	for {
 		if n.reads.age() >= interval/2 && !n.signedOff.Load() && !n.divergence.isExcluded() {
 			confirmCtx, cancel := context.WithTimeout(ctx, 2*time.Second)
-			_, _ = n.confirmedView(confirmCtx, 0) // its age tells how it went
+			_, _ = n.confirmedView(confirmCtx, 0) // A failure shows up in reads.age.
 			cancel()
 		}
 		select {
@@ -344,7 +349,7 @@ func (n *Node) onDiskFailure(op string, err error) {
 
 func (n *Node) onHalt(err error) { n.fail(ExitHalted, "the ledger cannot go on", "error", err) }
 
-// failStalled is fail for what does not go on, and shows where everybody stands.
+// failStalled is like fail, but first logs the stacks of all goroutines to show what is blocked.
 func (n *Node) failStalled(reason string, args ...any) {
 	n.link.Fence()
 	stacks := make([]byte, 256<<10)
@@ -352,20 +357,20 @@ func (n *Node) failStalled(reason string, args ...any) {
 	n.fail(ExitStalled, reason, args...)
 }
 
-// fail cuts the node off from its peers, so that they go on without it, and ends the process. It may be called from
-// anywhere, raft's own goroutines included, and does not return before Exit does.
+// fail disconnects the node from its peers, so that they continue without it, and exits the process. It may be called
+// from any goroutine, including Raft's, and does not return until Config.Exit does.
 func (n *Node) fail(code int, reason string, args ...any) {
 	n.link.Fence()
 	n.logger.Error("this node stops: "+reason, args...)
 	n.config.Exit(code)
 }
 
-// gate counts who is inside, and can be shut.
+// gate counts the operations in progress, and can be closed to reject new ones.
 type gate struct {
 	mu     sync.Mutex
 	active int
 	closed bool
-	empty  chan struct{} // closed when shut and nobody is inside; nil until shut
+	empty  chan struct{} // nil until the gate is closed; closed when the last operation has left
 }
 
 func (g *gate) enter() bool {
@@ -387,7 +392,7 @@ func (g *gate) leave() {
 	}
 }
 
-// close refuses new entries and returns a channel that closes when everyone inside has left.
+// close rejects new operations, and returns a channel that is closed when all active operations have left.
 func (g *gate) close() <-chan struct{} {
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -13,20 +13,22 @@ import (
 	"domicile/fsm/wire"
 )
 
-// Remove permanently removes a member from the cluster; id is a node's name or a Member.ID. It fails with KindConflict if the
-// remaining voters could not form a working majority, and with KindNotFound if there is no such member. Afterwards no node can
-// join under that name until command.AllowNode, and then only with an empty data directory. actor is who asked for it, as
-// recorded in the ledger.
+// Remove permanently removes a node from the cluster. id is a node name or a Member.ID, and actor is recorded in the
+// ledger as the requester. Afterwards, no node can join under that name until command.AllowNode is applied, and then
+// only with an empty data directory.
+//
+// The error is of kind KindConflict if the remaining voters could not form a working majority, and KindNotFound if the
+// member does not exist.
 func (n *Node) Remove(ctx context.Context, id, actor string) error {
 	var w wire.Writer
 	w.Text(id)
-	if n.members.removals.isSupported() { // a leader of an older release takes no more
+	if n.members.removals.isSupported() { // A leader with an older release rejects additional fields.
 		w.Text(actor)
 	}
 	local := func(ctx context.Context) error { return n.members.remove(ctx, id, actor) }
 	maybeDone, err := n.runOnLeader(ctx, local, callRemove, w.Bytes())
 	if maybeDone && directory.KindOf(err) == directory.KindNotFound {
-		return nil // an earlier try did it, and its answer was lost
+		return nil // An earlier attempt succeeded, but its response was lost.
 	}
 	if err != nil {
 		return fmt.Errorf("remove member: %w", err)
@@ -34,20 +36,21 @@ func (n *Node) Remove(ctx context.Context, id, actor string) error {
 	return nil
 }
 
-// Backup writes an encrypted copy of the ledger to w, as the view shows it. Any node can make it.
+// Backup writes an encrypted copy of view to w. It can be called on any node.
 func (n *Node) Backup(w io.Writer, view *state.View) error {
 	// The label must name the key that seals the backup, even if the key ring is reloaded in between.
 	if err := storage.WriteBackup(w, view, n.config.Keyring.Clone(), n.identity); err != nil {
 		return fmt.Errorf("backup: %w", err)
 	}
-	if n.divergence.isExcluded() { // It happened while the backup was written.
+	if n.divergence.isExcluded() { // The node was excluded while the backup was being written.
 		return unavailableError(nil, "%s", errExcluded)
 	}
 	return nil
 }
 
-// runOnLeader has the leader do something, here or on another node, and tries again while leadership moves, for as long as a
-// change of the configuration may take. perhaps tells that the answer to a try was lost.
+// runOnLeader runs an operation on the leader. It calls local if this node is the leader, and otherwise sends a call of
+// the given kind. It retries across leader changes for up to configChangeTimeout. maybeDone reports whether the
+// response to an attempt was lost.
 func (n *Node) runOnLeader(ctx context.Context, local func(context.Context) error, kind peer.Kind, body []byte) (maybeDone bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, configChangeTimeout)
 	defer cancel()

@@ -13,7 +13,7 @@ import (
 	"domicile/fsm/wire"
 )
 
-// A subject is what a poll compares. Its values go over the wire.
+// A subject identifies what a poll compares. Its values are part of the wire protocol.
 type subject uint64
 
 const (
@@ -23,11 +23,11 @@ const (
 
 const (
 	pollTimeout = 500 * time.Millisecond
-	// pollWait is how long a member waits to reach the index of a poll. It leaves time for the response.
+	// pollWait is how long a node waits to reach the index of a poll. It leaves time to send the response.
 	pollWait = pollTimeout - 100*time.Millisecond
 )
 
-// latestCheckpoint returns this node's newest checkpoint of a subject, or the zero value.
+// latestCheckpoint returns this node's latest checkpoint for a subject, or the zero value.
 func (n *Node) latestCheckpoint(s subject) agreement.Checkpoint {
 	if s == subjectEntries {
 		return n.checkpoint()
@@ -35,8 +35,8 @@ func (n *Node) latestCheckpoint(s subject) agreement.Checkpoint {
 	return n.comparisons.status().result
 }
 
-// pollMembers asks members for their checksum at the index of own. It returns when all have responded or timed out, or as soon
-// as done says so.
+// pollMembers requests each member's checksum at own.Index. It returns when all members have responded or timed out, or
+// as soon as done returns true.
 func (n *Node) pollMembers(
 	ctx context.Context, s subject, own agreement.Checkpoint, members []raft.Server, done func(agreement.Poll) bool,
 ) agreement.Poll {
@@ -91,7 +91,8 @@ func checkpointFields(f wire.Fields, c *agreement.Checkpoint) {
 	f.Fixed(c.Sum[:])
 }
 
-// handleChecksum serves callChecksum. The request has the caller's checksum, which is how a leader that differs finds out.
+// handleChecksum serves callChecksum. The request includes the caller's checksum, which is how a diverged leader
+// detects the difference.
 func (s *session) handleChecksum(ctx context.Context, r *wire.Reader, w *wire.Writer) error {
 	requested, theirs := subject(r.Uint()), wire.Read(r, checkpointFields)
 	if err := r.Err(); err != nil {

@@ -13,18 +13,19 @@ import (
 	"domicile/fsm/wire"
 )
 
-// progress is what a member says of itself. Older releases say less, and the rest is zero.
+// progress is the status that a node reports about itself. Fields that older releases do not send are zero.
 type progress struct {
 	directory.Health
 
-	last       uint64 // newest entry in its log
-	level      uint64 // newest level that it supports
-	unwritable bool   // its disk is nearly full or stalled
-	unready    bool   // it should get no requests
+	last       uint64 // index of the last log entry
+	level      uint64 // highest supported level
+	unwritable bool   // the disk is nearly full or stalled
+	unready    bool   // the node should not receive requests
 }
 
-// handleProgress tells how far this node has come, what it supports and how it is. Asked with the seq of a command, it answers as soon as
-// that is applied here, or says after a while how far it is; releases before v0.7 say that at once.
+// handleProgress serves callProgress. It reports this node's log position, supported level and health. If the request
+// contains a seq, it reports only the position, after waiting briefly for that seq to be applied. Releases before v0.7
+// respond without waiting.
 func (s *session) handleProgress(ctx context.Context, r *wire.Reader, w *wire.Writer) error {
 	if r.Len() > 0 {
 		ctx, cancel := context.WithTimeout(ctx, appliedWait)
@@ -49,7 +50,7 @@ func (s *session) handleProgress(ctx context.Context, r *wire.Reader, w *wire.Wr
 	return nil
 }
 
-// fetchProgress asks a member for it.
+// fetchProgress requests the progress of another node.
 func (m *membership) fetchProgress(ctx context.Context, member peer.Address) (progress, error) {
 	r, err := m.call(ctx, member, callProgress)
 	if err != nil {
@@ -63,13 +64,14 @@ func (m *membership) fetchProgress(ctx context.Context, member peer.Address) (pr
 	p.DiskFree, p.DiskSize, p.unwritable = r.Uint(), r.Uint(), r.Bool()
 	if r.Len() > 0 {
 		p.DiskFull, p.unready, p.Divergence = r.Bool(), r.Bool(), directory.Divergence(r.Text())
-	} else { // up to v0.12, members do not tell a full disk from a stalled one
+	} else { // Releases up to v0.12 do not distinguish a full disk from a stalled one.
 		p.DiskFull = p.unwritable && p.DiskFree < storage.DefaultSettings().MinFreeBytes(p.DiskSize)
 	}
-	return p, r.Err() // newer releases may send more
+	return p, r.Err() // Newer releases may send more fields.
 }
 
-// checkProgress asks a member for its progress. obstacle says why it does not follow this node's log, and is empty if it does.
+// checkProgress fetches a node's progress. problem describes why the node is not caught up with this node's log, and is
+// empty if it is.
 func (m *membership) checkProgress(ctx context.Context, server raft.Server) (p progress, problem string) {
 	p, err := m.fetchProgress(ctx, peer.ParseAddress(server.Address))
 	switch {
@@ -83,13 +85,13 @@ func (m *membership) checkProgress(ctx context.Context, server raft.Server) (p p
 	return p, ""
 }
 
-// isCaughtUp reports whether a member answers and its log is not far behind.
+// isCaughtUp reports whether a node responds and its log is not far behind.
 func (m *membership) isCaughtUp(ctx context.Context, server raft.Server) bool {
 	_, problem := m.checkProgress(ctx, server)
 	return problem == ""
 }
 
-// checkCanLead says why a member cannot lead now; empty: it can.
+// checkCanLead returns the reason why a node cannot become the leader now, or "" if it can.
 func (m *membership) checkCanLead(ctx context.Context, server raft.Server) string {
 	p, problem := m.checkProgress(ctx, server)
 	if problem == "" && p.unwritable {

@@ -17,24 +17,27 @@ import (
 )
 
 const (
-	// maxPreamble bounds what stands before the command in a forwarded frame.
+	// maxPreamble is the maximum size of the fields that precede the command in a forwarded frame.
 	maxPreamble = 64
-	// forwardMargin is how much earlier than the receiving node the leader gives up, so that its accurate answer arrives.
+	// forwardMargin is subtracted from the timeout of a forwarded command, so that the leader's response arrives before
+	// the forwarding node gives up.
 	forwardMargin = 100 * time.Millisecond
 )
 
-// errUnavailable marks the causes of a KindUnavailable.
+// Causes of a KindUnavailable error.
 var (
 	errNoLeader = errors.New("the region has no leader")
 	errDraining = errors.New("this node is shutting down")
 	errRemoved  = errors.New("this node was removed from the region")
 )
 
-// Propose implements command.Proposer. It stamps RequestID and Deadline where they are zero, and puts the command through
-// the log on whichever node leads. While there is no leader, or its answer is lost, it tries the same request again until
-// Timing.WriteWait has passed or ctx's deadline is reached; that ctx is cancelled does not stop a write. The error is the
-// ledger's refusal (also in the result), KindTooLarge, or KindUnavailable, after which the command may still be applied
-// until its deadline. What takes an access away returns once no member can grant it any more, see awaitRevocation.
+// Propose implements command.Proposer. It sets RequestID and Deadline if they are zero, and replicates the command
+// through the current leader. If there is no leader or a response is lost, it retries the same request until
+// Timing.WriteWait has passed or ctx's deadline is reached. Canceling ctx does not stop a write. If the command revokes
+// access, Propose returns only when no node can grant that access anymore; see awaitRevocation.
+//
+// The error is the ledger's refusal (which is also in the result), or of kind KindTooLarge or KindUnavailable. After
+// KindUnavailable, the command may still be applied until its deadline.
 func (n *Node) Propose(ctx context.Context, c command.Command) (command.Result, error) {
 	start := time.Now()
 	until := start.Add(n.config.Timing.WriteWait)
@@ -81,19 +84,19 @@ func (n *Node) Propose(ctx context.Context, c command.Command) (command.Result, 
 	return result, result.Err()
 }
 
-// request is one write on its way, through all tries.
+// request holds the state of one write across all of its attempts.
 type request struct {
 	command      command.Command
 	encoded      []byte
-	level        uint64        // that the ledger must have
-	until        time.Time     // when its caller gets an answer at the latest
-	lifetime     time.Duration // from the stamp to the deadline
-	setsDeadline bool          // the deadline is this node's to set
-	maybeApplied bool          // a try may have been applied without an answer
-	expirations  int           // how often the ledger found the deadline passed, or too far ahead
+	level        uint64        // minimum ledger level that the command needs
+	until        time.Time     // when Propose stops retrying
+	lifetime     time.Duration // how far in the future the command's deadline is set
+	setsDeadline bool          // this node sets the deadline, because the caller did not
+	maybeApplied bool          // an attempt without a response may have been applied
+	expirations  int           // number of times the ledger rejected the deadline as past or too far ahead
 }
 
-// encodeRequest sets the deadline, if the caller did not, and encodes the command.
+// encodeRequest sets the deadline, unless the caller did, and encodes the command.
 func (n *Node) encodeRequest(r *request) {
 	if r.setsDeadline {
 		r.command.Deadline = n.ledgerTime() + directory.Time(r.lifetime.Microseconds())
@@ -101,8 +104,8 @@ func (n *Node) encodeRequest(r *request) {
 	r.encoded, r.level = r.command.EncodeWithLevel()
 }
 
-// ledgerTime is the time that the leader would stamp now: by this node's clock, corrected by what the leader last said, so
-// that deadlines hold where clocks differ.
+// ledgerTime estimates the timestamp that the leader would assign now. It corrects this node's clock by the last known
+// offset to the leader, so that deadlines work despite clock skew.
 func (n *Node) ledgerTime() directory.Time {
 	if n.leadership.current.Load().self {
 		return n.batcher.ledgerTime()
@@ -110,7 +113,7 @@ func (n *Node) ledgerTime() directory.Time {
 	return directory.Time(n.config.Now().UnixMicro() + n.clockOffset.Load())
 }
 
-// proposeWithRetry tries until there is an answer or ctx ends.
+// proposeWithRetry proposes the request until it gets a result or ctx is done.
 func (n *Node) proposeWithRetry(ctx context.Context, r *request) (command.Result, error) {
 	backoff := minRetryDelay
 	lastErr := errNoLeader
@@ -144,26 +147,27 @@ func (n *Node) proposeWithRetry(ctx context.Context, r *request) (command.Result
 	}
 }
 
-// isDeadlineRejected reports whether the ledger found this node's stamp passed, or too far ahead: a new leader's clock differs.
+// isDeadlineRejected reports whether the ledger rejected the deadline that this node set as past or too far ahead. This
+// happens when a new leader's clock differs.
 func (r *request) isDeadlineRejected(result command.Result) bool {
 	return r.setsDeadline && result.Error != nil && result.Error.Kind == directory.KindExpired
 }
 
-// renewDeadline sets a new deadline by the new leader's time. A request that may have been applied cannot get one, because the
-// ledger forgets results after their deadlines and would apply it again.
+// renewDeadline sets a new deadline based on the new leader's time. It fails if the request may already have been
+// applied, because the ledger forgets results after their deadlines and would apply the request again.
 func (n *Node) renewDeadline(ctx context.Context, r *request) error {
 	const maxRenewals = 2
 	if r.expirations++; r.maybeApplied || r.expirations > maxRenewals {
 		return unavailableError(nil, "the clocks of the region's nodes differ; it is not known whether the write was done")
 	}
-	if _, err := n.reads.confirm(ctx); err != nil { // brings the leader's time
+	if _, err := n.reads.confirm(ctx); err != nil { // A confirmation updates the clock offset.
 		return unavailableError(err, "the region could not take the write in time; try again")
 	}
 	n.encodeRequest(r)
 	return nil
 }
 
-// permanentError returns the error that ends the tries, or nil if trying again may help.
+// permanentError returns the error to report if err must not be retried, or nil if a retry may succeed.
 func permanentError(err error) error {
 	if dirErr, ok := errors.AsType[*directory.Error](err); ok {
 		return dirErr
@@ -174,7 +178,7 @@ func permanentError(err error) error {
 	return nil
 }
 
-// proposeTo makes one try: here if this node leads, else with one hop.
+// proposeTo makes one attempt. It queues the command locally if this node is the leader, and forwards it otherwise.
 func (n *Node) proposeTo(ctx context.Context, leader *leader, r *request) (command.Result, error) {
 	if !leader.self {
 		telemetry.EventFrom(ctx).SetForwarded()
@@ -201,17 +205,18 @@ type localResult struct {
 	err    error
 }
 
-// localResponder hands a result to the goroutine that proposes; it has room for the one answer.
+// localResponder passes a result to the proposing goroutine. The channel must have capacity for one result.
 type localResponder chan localResult
 
 func (a localResponder) respond(result command.Result, err error) { a <- localResult{result, err} }
 
-// forward sends the command to the leader. If the leader changes meanwhile, the answer may never come, so it stops waiting.
+// forward sends the command to the leader. It stops waiting if the leader changes, because the response may never
+// arrive.
 func (n *Node) forward(ctx context.Context, leader *leader, r *request) (command.Result, error) {
 	n.metrics.forwardedOut.Inc()
 	var buffer [maxPreamble]byte
 	w := wire.NewWriter(buffer[:0])
-	w.Uint(uint64(max(time.Until(r.until)-forwardMargin, forwardMargin) / time.Millisecond)) //nolint:gosec // positive
+	w.Uint(uint64(max(time.Until(r.until)-forwardMargin, forwardMargin) / time.Millisecond))
 	span := trace.SpanContextFromContext(ctx)
 	w.Bool(span.IsSampled())
 	if span.IsSampled() {
@@ -235,7 +240,7 @@ func (n *Node) forward(ctx context.Context, leader *leader, r *request) (command
 	return result, nil
 }
 
-// enqueue gives a command to this node's batcher, unless the node takes none now.
+// enqueue passes a command to this node's batcher. It rejects forwarded commands while the node is shutting down.
 func (n *Node) enqueue(p *proposal, forwarded bool) error {
 	if forwarded && n.leaving.Load() {
 		return fmt.Errorf("%w: it is shutting down", errNotLeader)
@@ -243,7 +248,8 @@ func (n *Node) enqueue(p *proposal, forwarded bool) error {
 	return n.batcher.enqueue(p)
 }
 
-// checkWritable tells why this node, leading, takes no writes: a dispute, its disk, or a state that lags behind the log.
+// checkWritable returns an error if this node cannot accept writes as the leader because of a dispute, a disk problem,
+// or a state that lags behind the log.
 func (n *Node) checkWritable() error {
 	if n.divergence.isDisputed() {
 		return unavailableError(nil, "%s", errDisputed)
@@ -254,8 +260,9 @@ func (n *Node) checkWritable() error {
 	return checkApplyLag(n.raft.CommitIndex(), n.fsm.Index(), n.leadership.barrierIndex.Load())
 }
 
-// checkApplyLag refuses writes while the state lags too far behind the log: more of them would only make the wait longer. The
-// state's index counts commands alone, so barriers and the like up to settled, when this leader was elected, do not count.
+// checkApplyLag returns an error if the state lags too far behind the commit index, since more writes would only
+// increase the delay. The applied index advances only with commands, so Raft's internal entries up to barrierIndex, the
+// index at this leader's election, count as applied.
 func checkApplyLag(commit, applied, barrierIndex uint64) error {
 	if reached := max(applied, barrierIndex); commit > reached+maxLag {
 		return unavailableError(nil, "the leader is %d entries behind with applying; come back later", commit-reached)

@@ -10,14 +10,14 @@ import (
 	"domicile/internal/pause"
 )
 
-// quorumMonitor says in the log when this node has lost the majority of its region, and when it has it again: once for each event, on every
-// node that notices.
+// quorumMonitor logs when this node loses contact with a majority of the voters, and when it regains contact. Every
+// node that notices logs each event once.
 type quorumMonitor struct {
 	node   *Node
-	lostAt time.Time // since when; zero: it is there
+	lostAt time.Time // when the quorum was lost; zero while there is a quorum
 }
 
-const quorumInterval = 500 * time.Millisecond // between two looks
+const quorumInterval = 500 * time.Millisecond // time between checks
 
 func (q *quorumMonitor) run(ctx context.Context) {
 	for pause.For(ctx, quorumInterval) == nil {
@@ -28,7 +28,7 @@ func (q *quorumMonitor) run(ctx context.Context) {
 func (q *quorumMonitor) check(ctx context.Context) {
 	n := q.node
 	age := n.reads.age()
-	if age > neverConfirmed { // not since the start
+	if age > neverConfirmed { // Nothing has been confirmed since startup.
 		age = time.Since(n.reads.started)
 	}
 	switch {
@@ -38,10 +38,10 @@ func (q *quorumMonitor) check(ctx context.Context) {
 		n.logger.Info("a majority of the voters answers again", "lost_for", time.Since(q.lostAt).Round(time.Millisecond))
 		q.lostAt = time.Time{}
 	case !q.lostAt.IsZero():
-		q.probeVoters(ctx) // the link learns from these calls whether a certificate is the cause
+		q.probeVoters(ctx) // These calls let the link detect whether a certificate is the cause.
 	case age >= unreachableAfter:
 		unreachable, voters := q.probeVoters(ctx)
-		if len(unreachable) <= (voters-1)/2 { // they elect a leader, or this one's disk hangs: others tell
+		if len(unreachable) <= (voters-1)/2 { // An election is running or the leader's disk hangs; both are logged elsewhere.
 			return
 		}
 		q.lostAt = time.Now().Add(-age)
@@ -53,7 +53,8 @@ func (q *quorumMonitor) check(ctx context.Context) {
 	}
 }
 
-// probeVoters asks all voters, and returns the names of those that do not answer, and how many voters there are.
+// probeVoters calls all other voters. It returns the names of those that do not respond, and the total number of
+// voters.
 func (q *quorumMonitor) probeVoters(ctx context.Context) (names []string, voters int) {
 	var mu sync.Mutex
 	var wg sync.WaitGroup

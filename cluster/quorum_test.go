@@ -9,7 +9,7 @@ import (
 	"domicile/cluster/clustertest"
 )
 
-// Who loses the majority says so in one line, with who does not answer, and in one more when it is back.
+// A node that loses the quorum logs one line that names the unreachable voters, and one more when the quorum is back.
 func TestQuorum_lossIsLoggedOnce(t *testing.T) {
 	var lines logRecorder
 	c := clustertest.New(t, 3, clustertest.Options{Configure: lines.configure})
@@ -22,7 +22,7 @@ func TestQuorum_lossIsLoggedOnce(t *testing.T) {
 	}
 	c.Kill(1)
 	clustertest.Eventually(t, "the log says that the majority is lost", func() bool { return len(lines.find(lost)) > 0 }, nil)
-	time.Sleep(2 * time.Second) // in which it is not said again
+	time.Sleep(2 * time.Second) // The line must not be repeated during this time.
 	logged := lines.find(lost)
 	if want := fmt.Sprintf("silent=[%s %s] voters=3", c.Name(0), c.Name(1)); len(logged) != 1 || !strings.Contains(logged[0], want) {
 		t.Errorf("%q, want one line with %s", logged, want)
@@ -31,7 +31,7 @@ func TestQuorum_lossIsLoggedOnce(t *testing.T) {
 	clustertest.Eventually(t, "the log says that it is back", func() bool { return len(lines.find(back, "lost_for=")) == 1 }, func() any { return lines.find(back) })
 }
 
-// A node that joined and falls silent is not said to have been silent since before it was there.
+// A new node that becomes unreachable is not reported as unreachable since before it joined.
 func TestLiveness_unreachableTimeStartsAfterJoining(t *testing.T) {
 	var lines logRecorder
 	c := clustertest.New(t, 3, clustertest.Options{Configure: lines.configure})

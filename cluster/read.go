@@ -18,9 +18,9 @@ import (
 	"domicile/internal/pause"
 )
 
-// View implements state.Viewer. A confirmed view costs at most one round trip, shared by all that ask at the same time. A
-// local view costs nothing, but is refused unless this node's state was confirmed within Timing.Cutoff. The error is a
-// KindUnavailable *directory.Error.
+// View implements state.Viewer. A confirmed view costs at most one round trip, which concurrent callers share. A local
+// view needs no round trip, but fails unless this node's state was confirmed within Timing.Cutoff. The error is a
+// *directory.Error of kind KindUnavailable.
 func (n *Node) View(ctx context.Context, f state.Freshness) (*state.View, error) {
 	seq := f.Seq()
 	if n.members.isDetached() {
@@ -63,7 +63,7 @@ func (n *Node) confirmedView(ctx context.Context, seq uint64) (*state.View, erro
 	return view, nil
 }
 
-// viewAt waits until the command with this seq is applied here.
+// viewAt returns a view once this node has applied the command with the given seq.
 func (n *Node) viewAt(ctx context.Context, seq uint64) (*state.View, error) {
 	if view := n.fsm.View(); view.Seq() >= seq {
 		return view, nil
@@ -76,25 +76,27 @@ func (n *Node) viewAt(ctx context.Context, seq uint64) (*state.View, error) {
 	return n.fsm.View(), nil
 }
 
-// readConfirmer confirms how new this node's state must be to reflect every acknowledged write.
+// readConfirmer implements linearizable reads. It determines the seq that this node's state must reach to reflect every
+// acknowledged write.
 //
-// A leader of term T that has applied an entry of T knows every write acknowledged in T or before. A follower may apply an
-// entry sooner than the leader itself, and show it to somebody; so the leader answers with the seq of a view that holds
-// whatever is committed by now, of which alone followers can know. That seq is enough, as long as nobody leads in a later
-// term. For that a majority of voters would have had to enter the later
-// term; so if a majority of voters is seen in T after the read began, there was none. raft's own VerifyLeader would not
-// do: it may count an acknowledgement that was sent before the read began. Nor would the lease, which is only a timer.
+// A leader that has applied an entry of its term T knows every write acknowledged in T or earlier. A follower may apply
+// an entry before the leader does and serve it to a reader, so the leader responds with the seq of a view that contains
+// every committed entry. That seq is sufficient unless there is a leader in a later term. Electing one requires a
+// majority of the voters to enter that term, so there was none if a majority is seen in T after the read began.
+//
+// Raft's VerifyLeader is not sufficient, because it may count an acknowledgment that was sent before the read began.
+// Neither is the lease, which is only a timer.
 type readConfirmer struct {
 	raft       *raft.Raft
 	fsm        *fsm.FSM
 	self       peer.Address
 	leadership *leadership
 	callers    *peer.Client
-	hasPending func() bool // commands were proposed here and are not yet answered
-	onRead     func()      // called when this node is asked for a read index
+	hasPending func() bool // reports whether this node's batcher has commands without a result
+	onRead     func()      // called when this node receives a read index request
 	ledgerTime func() directory.Time
 	checkpoint func() agreement.Checkpoint
-	onTime     func(directory.Time) // told the leader's ledger time
+	onTime     func(directory.Time) // called with the leader's ledger time
 	timeout    time.Duration
 	stopped    <-chan struct{}
 	metrics    *metrics
@@ -103,21 +105,21 @@ type readConfirmer struct {
 	work    sync.WaitGroup
 
 	mu          sync.Mutex
-	running     bool          // a round is under way; guarded by mu
-	next        *round        // for those who came during it; guarded by mu
-	confirmedAt time.Duration // since born, when the newest round began that the state has caught up with; guarded by mu
+	running     bool          // a round is in progress; guarded by mu
+	next        *round        // round for callers that arrive during the current one; guarded by mu
+	confirmedAt time.Duration // start of the last round that the state reflects, relative to started; guarded by mu
 }
 
-// round is one confirmation, shared by all who asked for it before it began.
+// round is one confirmation, shared by all callers that requested it before it started.
 type round struct {
 	done      chan struct{}
-	requested time.Time // by the first; the round ends a wait later at the latest, so that nobody needs a timer
+	requested time.Time // time of the first request; the round's timeout counts from here, so callers need no timer
 	started   time.Time
 	readIndex
 	err error
 }
 
-// confirm returns a round that began after the call.
+// confirm waits for a round that starts after the call, and returns it.
 func (r *readConfirmer) confirm(ctx context.Context) (*round, error) {
 	r.mu.Lock()
 	if r.next == nil {
@@ -139,7 +141,7 @@ func (r *readConfirmer) confirm(ctx context.Context) (*round, error) {
 	}
 }
 
-// run does one round after the other while anybody asks.
+// run performs rounds, one at a time, until no caller is waiting.
 func (r *readConfirmer) run() {
 	for {
 		r.mu.Lock()
@@ -160,10 +162,10 @@ func (r *readConfirmer) run() {
 	}
 }
 
-// neverConfirmed is an age beyond all others: nothing was confirmed since the node started.
+// neverConfirmed is the threshold above which an age means that nothing has been confirmed since the node started.
 const neverConfirmed = 365 * 24 * time.Hour
 
-// age is how long ago the newest confirmation began that this node's state has caught up with.
+// age returns the time since the start of the last confirmation that this node's state reflects.
 func (r *readConfirmer) age() time.Duration {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -173,14 +175,14 @@ func (r *readConfirmer) age() time.Duration {
 	return time.Since(r.started) - r.confirmedAt
 }
 
-// markCaughtUp notes that the state reflects a round.
+// markCaughtUp records that the state reflects a completed round.
 func (r *readConfirmer) markCaughtUp(done *round) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.confirmedAt = max(r.confirmedAt, done.started.Sub(r.started))
 }
 
-// confirmWithRetry tries until a majority confirms or ctx ends.
+// confirmWithRetry retries until a majority confirms a read index or ctx is done.
 func (r *readConfirmer) confirmWithRetry(ctx context.Context) (readIndex, error) {
 	backoff := minRetryDelay
 	for {
@@ -198,7 +200,8 @@ func (r *readConfirmer) confirmWithRetry(ctx context.Context) (readIndex, error)
 	}
 }
 
-// readIndex is the leader's answer: its term, the seq of its view, its time, and who votes.
+// readIndex is the leader's response to a read index request. It holds the leader's term, the seq of its view, its
+// ledger time and the voters.
 type readIndex struct {
 	term   uint64
 	seq    uint64
@@ -230,7 +233,8 @@ func decodeReadIndex(r *wire.Reader) (readIndex, error) {
 	return *i, r.Done()
 }
 
-// tryLocalReadIndex answers for this node as the leader, if it may at once.
+// tryLocalReadIndex returns this node's read index without blocking. It reports false unless this node is an
+// established leader that has applied all committed commands.
 func (r *readConfirmer) tryLocalReadIndex() (readIndex, bool) {
 	r.onRead()
 	term, _ := r.leadership.establishedTerm()
@@ -246,17 +250,19 @@ func (r *readConfirmer) tryLocalReadIndex() (readIndex, bool) {
 	return index, true
 }
 
-// hasAppliedCommitted tells that the view of this leader holds every command that is committed. What raft commits for itself
-// never comes to the state machine; with no command under way there is nothing else.
+// hasAppliedCommitted reports whether this leader's view contains every committed command. Raft's internal entries
+// never reach the state machine, so if no command is pending, any gap to the commit index consists only of such
+// entries.
 func (r *readConfirmer) hasAppliedCommitted() bool {
 	commit := r.raft.CommitIndex()
 	return r.fsm.Index() >= commit || !r.hasPending()
 }
 
-// applyInterval is between two looks at whether the leader has applied what it committed.
+// applyInterval is the time between checks of whether the leader has applied all committed commands.
 const applyInterval = 200 * time.Microsecond
 
-// localReadIndex answers for this node as the leader; it waits until it may.
+// localReadIndex is like tryLocalReadIndex, but waits until the read index is available. It returns errNotLeader if
+// this node is not the leader or the wait is interrupted.
 func (r *readConfirmer) localReadIndex(ctx context.Context) (readIndex, error) {
 	for {
 		index, ok := r.tryLocalReadIndex()
@@ -283,7 +289,7 @@ func (r *readConfirmer) localReadIndex(ctx context.Context) (readIndex, error) {
 	}
 }
 
-// confirmOnce makes one try with one leader.
+// confirmOnce makes one attempt to fetch a read index from the given leader and confirm it.
 func (r *readConfirmer) confirmOnce(ctx context.Context, from *leader) (readIndex, error) {
 	index, err := r.fetchReadIndex(ctx, from)
 	if err == nil {
@@ -311,11 +317,11 @@ func (r *readConfirmer) fetchReadIndex(ctx context.Context, from *leader) (readI
 	return decodeReadIndex(resp)
 }
 
-// errNewerTerm says that a voter has left the leader's term.
+// errNewerTerm means that a voter is no longer in the leader's term.
 var errNewerTerm = errors.New("a voter is in another term than the leader")
 
-// verifyQuorum returns nil once a majority of the voters was seen in the leader's term. The leader's own answer counts, and this
-// node's own term does; with three voters and a follower asking, that is already a majority.
+// verifyQuorum returns nil once a majority of the voters has been seen in the leader's term. The leader's response and
+// this node's own term both count, so in a cluster of three voters, a follower needs no further calls.
 func (r *readConfirmer) verifyQuorum(ctx context.Context, from *leader, index readIndex) error {
 	need := len(index.voters)/2 + 1
 	var others []peer.Address
@@ -357,7 +363,7 @@ func (r *readConfirmer) verifyQuorum(ctx context.Context, from *leader, index re
 	return lastErr
 }
 
-// checkTerm asks one voter for its term.
+// checkTerm fetches a voter's term and returns an error if it is not the given term.
 func (r *readConfirmer) checkTerm(ctx context.Context, from *leader, to peer.Address, term uint64) error {
 	body, err := r.callers.Call(ctx, to, from.changed, callTerm)
 	if err != nil {

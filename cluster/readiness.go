@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	startInterval     = 20 * time.Millisecond  // between two checks of a node that is starting
-	diskCheckInterval = 500 * time.Millisecond // between two checks of the other voters' disks
+	startInterval     = 20 * time.Millisecond  // time between checks while a node is starting
+	diskCheckInterval = 500 * time.Millisecond // time between checks of the other voters' disks
 
 	// memberTimeout is how long a member may take to respond before it counts as down.
 	memberTimeout = time.Second
@@ -23,11 +23,11 @@ const (
 // readiness holds the parts of Ready that need the network or the disk. They are determined in the background, so that
 // Ready never waits.
 type readiness struct {
-	levelSettled       atomic.Bool // since the start, the level was as high as the members allow
-	otherVoterHasSpace atomic.Bool // this node's disk is nearly full, and another voter is ready and has room
+	levelSettled       atomic.Bool // the level has reached the highest one that all nodes support, or the wait timed out
+	otherVoterHasSpace atomic.Bool // this node's disk is nearly full, and another voter is ready and has free space
 }
 
-// trackReadiness keeps n.readiness current until ctx ends.
+// trackReadiness keeps n.readiness up to date until ctx is done.
 func (n *Node) trackReadiness(ctx context.Context) {
 	for n.members.clearJoining(); n.members.joining.Load() || n.reads.age() > neverConfirmed; n.members.clearJoining() {
 		if pause.For(ctx, startInterval) != nil {
@@ -46,8 +46,9 @@ func (n *Node) trackReadiness(ctx context.Context) {
 	}
 }
 
-// awaitSupportedLevel waits until the ledger has the highest level that all members support, and reports whether that happened in
-// time. Writes at a lower level would lack what the later levels record. A member that is down supports no higher level.
+// awaitSupportedLevel waits until the ledger has the highest level that all nodes support, and reports whether that
+// happened in time. Writes at a lower level would lack the data that later levels record. A node that is down ends the
+// wait.
 func (n *Node) awaitSupportedLevel(ctx context.Context) bool {
 	deadline := time.Now().Add(maxLevelWait)
 	for n.fsm.View().Level() < command.MaxLevel {
@@ -64,7 +65,7 @@ func (n *Node) awaitSupportedLevel(ctx context.Context) bool {
 	return true
 }
 
-// anyVoterHasSpace reports whether another voter can take this node's requests, writes included.
+// anyVoterHasSpace reports whether another voter can serve this node's requests, including writes.
 func (n *Node) anyVoterHasSpace(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, memberTimeout)
 	defer cancel()

@@ -2,5 +2,5 @@ package cluster
 
 import "context"
 
-// AwaitSupportedLevel is awaitSupportedLevel.
+// AwaitSupportedLevel exports awaitSupportedLevel for tests.
 func (n *Node) AwaitSupportedLevel(ctx context.Context) bool { return n.awaitSupportedLevel(ctx) }

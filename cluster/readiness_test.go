@@ -44,7 +44,7 @@ func TestReady_fullNodeStaysReadyIfNoVoterHasSpace(t *testing.T) {
 
 	setFull(t, c.Node(2), disks(2), false)
 	want(0, storage.ErrLowSpace)
-	// A voter that takes no requests is no alternative, however much room it has.
+	// A draining voter cannot take over the requests, even if it has free space.
 	c.Node(2).Drain()
 	want(0, nil)
 }
@@ -68,7 +68,7 @@ func TestReady_newRegionHasTheHighestLevel(t *testing.T) {
 	}
 }
 
-// Full disks keep the leader from raising the level until a member is down.
+// The full disks prevent the leader from raising the level before the test kills a node.
 func TestReady_downNodeDoesNotBlockANewRegion(t *testing.T) {
 	c := newFullDiskCluster(t)
 	clustertest.Eventually(t, "a node waits for the level", func() bool {
@@ -86,7 +86,7 @@ func TestReady_downNodeDoesNotBlockANewRegion(t *testing.T) {
 	}
 }
 
-// newFullDiskCluster starts a new region of three nodes that refuses all writes.
+// newFullDiskCluster starts a new three-node region that rejects all writes because its disks are full.
 func newFullDiskCluster(t *testing.T) *clustertest.Cluster {
 	disk := new(cluster.FaultyDisk)
 	disk.Full.Store(true)

@@ -14,23 +14,24 @@ import (
 	"domicile/fsm/state"
 )
 
-// A node that an operator removes is shut out by its name in the ledger, so that this outlasts disks, restarts and restores. It loses
-// its vote at once, and is not ready any more, but follows the log for a while yet: what balancers still send to it is answered. When it
-// has stopped, or that while is over, it is taken out of raft's configuration, and its certificate opens nothing any more.
+// When an operator removes a node, the ledger blocks its name, so that the removal survives disk replacements, restarts
+// and restores. The node is demoted and becomes unready immediately, but it keeps following the log for Timing.Leave,
+// so that it can serve requests that load balancers still send to it. Once it has stopped or that time has passed, it
+// is removed from the Raft configuration, and its certificate is no longer accepted.
 
-// removals is what the ledger says about nodes that were removed.
+// removals reads and writes the ledger's records of removed nodes.
 type removals struct {
 	view    func() *state.View
 	propose func(context.Context, command.Command) (command.Result, error)
 
 	mu     sync.Mutex
-	logged map[string]directory.Time // names whose refusal the log has, with the time of their removal; guarded by mu
+	logged map[string]directory.Time // removal time of each node whose rejection has been logged; guarded by mu
 }
 
-// isSupported reports whether the ledger remembers removals: it does from the sixth level on.
+// isSupported reports whether the ledger records removals, which it does starting at level 6.
 func (r *removals) isSupported() bool { return r.view().Level() >= command.SixthLevel }
 
-// removedAt is when a server was removed by an operator; 0: it was not.
+// removedAt returns when an operator removed the server, or 0 if it was not removed.
 func (r *removals) removedAt(id raft.ServerID) directory.Time {
 	if node, known := r.view().KnownNode(peer.NodeName(id)); known {
 		return node.Removed
@@ -38,13 +39,14 @@ func (r *removals) removedAt(id raft.ServerID) directory.Time {
 	return 0
 }
 
-// block takes a member's name out of the region for good.
+// block records in the ledger that the server's node name is removed from the region.
 func (r *removals) block(ctx context.Context, id raft.ServerID, actor string) error {
 	_, err := r.propose(ctx, command.Command{Actor: actor, Payload: &command.RemoveNode{Name: peer.NodeName(id)}})
 	return err
 }
 
-// checkNotRemoved returns why a node may not call this one; nil: it may. The log has the refusal once.
+// checkNotRemoved returns an error if the calling node was removed and may no longer call this node. It logs the
+// rejection once per removal.
 func (m *membership) checkNotRemoved(from peer.Address) error {
 	removedAt := m.removals.removedAt(from.ID)
 	if removedAt == 0 || containsServer(m.servers(), from.ID) {
@@ -64,12 +66,12 @@ func (m *membership) checkNotRemoved(from peer.Address) error {
 		name, at.Format(time.RFC3339), name)
 }
 
-// activeServers lists the members as operators see them: without those that have been removed and are on their way out.
+// activeServers returns the servers that operators see, which excludes those that are being removed.
 func (m *membership) activeServers() []raft.Server {
 	return slices.DeleteFunc(slices.Clone(m.servers()), func(s raft.Server) bool { return m.removals.removedAt(s.ID) != 0 })
 }
 
-// recordNewNodes writes the names of new members into the ledger.
+// recordNewNodes records the names of new nodes in the ledger.
 func (m *membership) recordNewNodes(ctx context.Context) {
 	if !m.removals.isSupported() {
 		return
@@ -81,12 +83,12 @@ func (m *membership) recordNewNodes(ctx context.Context) {
 		}
 	}
 	if len(names) > 0 {
-		_, _ = m.removals.propose(ctx, command.Command{Actor: "cluster", Payload: &command.NoteNodes{Names: names[:min(len(names), command.MaxNodes)]}}) // or at the next look
+		_, _ = m.removals.propose(ctx, command.Command{Actor: "cluster", Payload: &command.NoteNodes{Names: names[:min(len(names), command.MaxNodes)]}}) // After an error, the next call retries.
 	}
 }
 
-// advanceRemoval takes the next step to remove a member from raft's configuration, and reports whether there was one to take. If the
-// leader changes, the new one continues.
+// advanceRemoval performs the next step of removing a node from the Raft configuration, and reports whether there was a
+// step to perform. If the leader changes, the new leader continues the removal.
 func (m *membership) advanceRemoval(ctx context.Context) bool {
 	for _, server := range m.servers() {
 		removedAt := m.removals.removedAt(server.ID)
@@ -115,7 +117,7 @@ func (m *membership) advanceRemoval(ctx context.Context) bool {
 	return false
 }
 
-// removeServer removes a server from raft's configuration.
+// removeServer removes a server from the Raft configuration.
 func (m *membership) removeServer(ctx context.Context, server raft.Server) error {
 	defer m.beginRemoval(server.ID)()
 	return await(ctx, m.raft.RemoveServer(server.ID, 0, 0))

@@ -14,7 +14,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// A member that was removed stays out, also with an emptied disk, until an operator lets it in; one that only lost its disk comes back.
+// A removed node cannot rejoin, even with an empty disk, until an operator allows it. A node that only lost its disk
+// can rejoin.
 func TestRemove_blocksRejoinUntilAllowed(t *testing.T) {
 	var lines logRecorder
 	c := clustertest.New(t, 3, clustertest.Options{Configure: lines.configure})
@@ -62,7 +63,7 @@ func TestRemove_blocksRejoinUntilAllowed(t *testing.T) {
 	c.Start(removed)
 	checkStaysRemoved("without its data")
 	others := c.Followers()
-	for _, i := range append(others, c.Leader()) { // the ledger remembers it
+	for _, i := range append(others, c.Leader()) { // The removal is stored in the ledger, so it survives restarts.
 		if i != removed {
 			c.Stop(i)
 			c.Start(i)
@@ -70,7 +71,7 @@ func TestRemove_blocksRejoinUntilAllowed(t *testing.T) {
 	}
 	checkStaysRemoved("after restarts")
 	rejections := lines.find("refused a node that was removed", "domicile member allow "+c.Name(removed))
-	if len(rejections) < 1 || len(rejections) > 4 { // two nodes, each in two lives
+	if len(rejections) < 1 || len(rejections) > 4 { // two nodes, each before and after its restart
 		t.Errorf("%d lines about the refusal: %q", len(rejections), rejections)
 	}
 	if logged := lines.find("not a member yet", "domicile member allow "+c.Name(removed)); len(logged) == 0 {
@@ -82,13 +83,13 @@ func TestRemove_blocksRejoinUntilAllowed(t *testing.T) {
 	c.WaitReady()
 }
 
-// Whoever shrinks a region loses no request, whether a node is removed and then stopped, or the other way round.
+// Shrinking a region loses no request, whether the node is removed first or stopped first.
 func TestRemove_losesNoRequest(t *testing.T) {
 	for _, order := range []string{"remove, then stop", "stop, then remove"} {
 		t.Run(order, func(t *testing.T) {
 			c := clustertest.New(t, 4, clustertest.Options{})
 			c.WaitIdle()
-			leaving := c.Leader() // the hardest one
+			leaving := c.Leader() // the hardest case
 			staying := (leaving + 1) % 4
 			load := newShrinkingLoad(t, c)
 			time.Sleep(300 * time.Millisecond)
@@ -96,7 +97,7 @@ func TestRemove_losesNoRequest(t *testing.T) {
 				if err := c.Node(staying).Remove(t.Context(), c.Name(leaving), "operator"); err != nil {
 					t.Error(err)
 				}
-				time.Sleep(time.Second) // until the balancer has noticed, requests still come
+				time.Sleep(time.Second) // Requests keep arriving until the load balancer notices.
 			}
 			load.stopNode(leaving)
 			c.Stop(leaving)
@@ -118,7 +119,7 @@ func TestRemove_losesNoRequest(t *testing.T) {
 	}
 }
 
-// A node on its way out answers through an election.
+// A node that is being removed keeps serving requests during an election.
 func TestRemove_nodeKeepsServingDuringElection(t *testing.T) {
 	c := clustertest.New(t, 5, clustertest.Options{})
 	c.WaitIdle()
@@ -135,7 +136,7 @@ func TestRemove_nodeKeepsServingDuringElection(t *testing.T) {
 	}
 }
 
-// shrinkingLoad writes, takes away and reads through each node until it is told to leave that node alone.
+// shrinkingLoad sends writes, revocations and reads through each node until it is stopped for that node.
 type shrinkingLoad struct {
 	stop []context.CancelFunc
 	work []sync.WaitGroup
@@ -185,10 +186,10 @@ func (l *shrinkingLoad) stopNode(node int) {
 	l.work[node].Wait()
 }
 
-// useShortLeave takes a removed node out after a moment in which it hears of that, as it does in the half minute that it really has.
+// useShortLeave shortens Timing.Leave from 30 seconds to 2, which is still enough for a node to learn of its removal.
 func useShortLeave(_ int, config *cluster.Config) { config.Timing.Leave = 2 * time.Second }
 
-// A removed node answers requests at once with the reason, instead of looking for a leader.
+// A removed node rejects requests immediately and gives the reason, instead of waiting for a leader.
 func TestRemove_nodeRejectsRequestsImmediately(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{Configure: useShortLeave})
 	c.WaitIdle()

@@ -19,15 +19,22 @@ import (
 	"domicile/internal/seal"
 )
 
-// Restore turns a backup into the data directory of a node that re-founds its region after all nodes were lost: it starts
-// as the only voter, and the others join it with empty directories. Nothing must run on config's peer address meanwhile.
+// Restore creates a data directory from a backup, to recover a region after all nodes were lost. The node starts as the
+// only voter, and the other nodes join it with empty directories. Nothing else may listen on config's peer address
+// during the restore.
 //
-// It refuses, before it writes anything: a data directory that holds data; a backup of another region or cluster, one
-// that is damaged, or sealed with a key that the ring lacks; a node that is not among its own seeds, because the others,
-// empty, could found a second cluster without asking it; and a region of which a seed still holds data. An interrupted
-// restore leaves a directory that no node starts on.
+// Restore fails without writing anything if:
+//   - the data directory is not empty;
+//   - the backup belongs to another region or cluster, is corrupt, or is encrypted with a key that is not in the key
+//     ring;
+//   - the node is not among its own seeds, because the other, empty nodes could then bootstrap a second cluster without
+//     contacting it; or
+//   - a seed still holds data of the region.
 //
-// The restored region is quiet (state.View.QuietSince): it may be a drill, beside the real one.
+// If a restore is interrupted, no node starts on the directory.
+//
+// The restored region is in quiet mode (see state.View.QuietSince), because it may be a drill that runs next to the
+// real region.
 func Restore(ctx context.Context, config Config, backup io.ReadSeeker) (storage.BackupSummary, error) {
 	config, err := config.withDefaults()
 	if err != nil {
@@ -61,12 +68,14 @@ func Restore(ctx context.Context, config Config, backup io.ReadSeeker) (storage.
 	return summary, nil
 }
 
-// withQuietMode marks a restored ledger as that of a region that no operator has confirmed yet (Node.Quiet).
+// withQuietMode returns a copy of a restored view that is in quiet mode until an operator confirms the region. See
+// Node.Quiet.
 func (c Config) withQuietMode(view *state.View) *state.View {
 	return view.WithQuiet(directory.Time(c.Now().UnixMicro()))
 }
 
-// checkNotRemoved refuses to found a region again with a node that was removed from it: the others would refuse it.
+// checkNotRemoved returns an error if this node was removed from the restored region, because the other nodes would
+// reject it.
 func (c Config) checkNotRemoved(view *state.View) error {
 	if name := c.Credentials.Identity().Node; view.IsNodeRemoved(name) {
 		return fmt.Errorf("%s was removed from the region: restore with the certificate of another node, or of a new one", name)
@@ -74,7 +83,8 @@ func (c Config) checkNotRemoved(view *state.View) error {
 	return nil
 }
 
-// checkEmpty refuses to restore over data. It accepts the files of a stopped node that only waited for a cluster.
+// checkEmpty returns an error if the data directory contains data. It accepts the files of a stopped node that was
+// still waiting for a cluster.
 func (c Config) checkEmpty() error {
 	if storage.IsUnused(c.DataDir, c.Credentials.Identity()) {
 		return nil
@@ -91,7 +101,7 @@ func (c Config) checkEmpty() error {
 	return nil
 }
 
-// checkFounder refuses to restore where two clusters could come of it.
+// checkFounder returns an error if restoring on this node could result in two clusters.
 func (c Config) checkFounder(ctx context.Context) error {
 	if c.Advertise == "" {
 		return errors.New("no address to advertise is given")
@@ -102,8 +112,7 @@ func (c Config) checkFounder(ctx context.Context) error {
 	return c.checkSeedsLost(ctx)
 }
 
-// checkSeedsLost asks the seeds whether any of them still holds the region's data. Those that do not answer are taken for
-// lost.
+// checkSeedsLost returns an error if any seed still holds the region's data. Unreachable seeds are assumed to be lost.
 func (c Config) checkSeedsLost(ctx context.Context) error {
 	listener, err := c.Bind(ctx, c.Listen)
 	if err != nil {
@@ -127,7 +136,7 @@ func (c Config) checkSeedsLost(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// writeRestored makes the data directory.
+// writeRestored creates the data directory from the snapshot that writeLedger writes.
 func (c Config) writeRestored(writeLedger func(io.Writer) error) error {
 	disk, err := c.openDisk(c.DataDir)
 	if err != nil {
@@ -140,8 +149,8 @@ func (c Config) writeRestored(writeLedger func(io.Writer) error) error {
 	return nodeFile.Write(c.DataDir)
 }
 
-// initUnusedDisk is adopt for a disk without data. It checks that again under the directory's lock, because a supervisor may have run the
-// node while the backup was read.
+// initUnusedDisk is like initFromLedger, but requires a disk without data. It repeats that check under the directory's
+// lock, because a supervisor may have started the node while the backup was being read.
 func (c Config) initUnusedDisk(disk *storage.Storage, writeLedger func(io.Writer) error) (storage.NodeFile, error) {
 	next, _, err := disk.NextIndexAndTerm()
 	if err != nil {
@@ -156,7 +165,7 @@ func (c Config) initUnusedDisk(disk *storage.Storage, writeLedger func(io.Writer
 	return c.initFromLedger(disk, writeLedger)
 }
 
-// openDisk opens a data directory outside of a node.
+// openDisk opens a data directory without starting a node.
 func (c Config) openDisk(dir string) (*storage.Storage, error) {
 	onStall := func(op string, d time.Duration) {
 		c.Logger.Error("the disk hangs", "op", op, "running", d)
@@ -164,15 +173,15 @@ func (c Config) openDisk(dir string) (*storage.Storage, error) {
 	}
 	return storage.Open(storage.Config{
 		Dir: dir, Keyring: c.Keyring, Identity: c.Credentials.Identity(), OnStall: onStall, Stall: c.Timing.DiskStall,
-		OnFailure: func(string, error) {}, // the caller hears of it, and ends
+		OnFailure: func(string, error) {}, // The error is also returned to the caller, which aborts.
 		Logger:    c.Logger, Settings: storage.DefaultSettings(),
 	})
 }
 
-// initFromLedger turns a ledger into the snapshot of a new cluster whose only member is this node, with a new incarnation, and returns
-// its node.json. Write node.json last: without it, no node starts on an incomplete directory. The snapshot replaces everything
-// before it, its term is one in which nobody can have voted, and the log is empty, so every node that joins receives the
-// snapshot.
+// initFromLedger stores a ledger as the snapshot of a new cluster whose only member is a new incarnation of this node,
+// and returns the contents of node.json. The caller must write node.json last, so that no node starts on an incomplete
+// directory. The snapshot supersedes all earlier data, and has a term in which no node can have voted. The log is left
+// empty, so every joining node receives the snapshot.
 func (c Config) initFromLedger(disk *storage.Storage, writeLedger func(io.Writer) error) (storage.NodeFile, error) {
 	identity := c.Credentials.Identity()
 	nodeFile := storage.NewNodeFile(identity)
@@ -182,7 +191,7 @@ func (c Config) initFromLedger(disk *storage.Storage, writeLedger func(io.Writer
 	if err != nil {
 		return nodeFile, err
 	}
-	_, encoder := raft.NewInmemTransport(member.Address) // spells addresses in the snapshot's meta.json, no more
+	_, encoder := raft.NewInmemTransport(member.Address) // only used to encode addresses in the snapshot's meta.json
 	configuration := raft.Configuration{Servers: []raft.Server{member}}
 	sink, err := disk.Snapshots.Create(raft.SnapshotVersionMax, index, term, configuration, index, encoder)
 	if err != nil {

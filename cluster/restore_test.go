@@ -16,7 +16,7 @@ import (
 	"domicile/internal/seal"
 )
 
-// newClusterWithBackup makes a cluster of n nodes with a few organizations, and a backup of it.
+// newClusterWithBackup starts a cluster of n nodes, creates a few organizations, and takes a backup.
 func newClusterWithBackup(t *testing.T, n int, options clustertest.Options) (c *clustertest.Cluster, backup []byte, digest string) {
 	t.Helper()
 	c = clustertest.New(t, n, options)
@@ -38,7 +38,8 @@ func killAll(c *clustertest.Cluster) {
 	}
 }
 
-// All nodes are lost; one is restored, and the others, although they expect to found a cluster, wait for it and join it.
+// All nodes are lost and one is restored. The others are configured to bootstrap a cluster, but they wait for the
+// restored node and join it.
 func TestRestore_recoversTheRegion(t *testing.T) {
 	c, backup, digest := newClusterWithBackup(t, 3, clustertest.Options{})
 	killAll(c)
@@ -77,7 +78,7 @@ func TestRestore_recoversTheRegion(t *testing.T) {
 		}
 	}
 	propose(t, c.Node(0), clustertest.CreateOrganization(10))
-	c.Kill(1) // the others go on without the one that was restored
+	c.Kill(1) // The other nodes continue without the restored one.
 	propose(t, c.Node(2), clustertest.CreateOrganization(11))
 	c.Start(1)
 	c.WaitReady()
@@ -86,14 +87,14 @@ func TestRestore_recoversTheRegion(t *testing.T) {
 	}
 }
 
-// Two nodes with empty directories that expect only each other found nothing while a seed is silent.
+// Two empty nodes that would be enough to bootstrap a cluster must not do so while a seed is unreachable.
 func TestRestore_foundersWaitForEverySeed(t *testing.T) {
 	c, backup, _ := newClusterWithBackup(t, 3, clustertest.Options{Configure: func(_ int, config *cluster.Config) { config.BootstrapExpect = 2 }})
 	killAll(c)
 	for i := range 3 {
 		c.Wipe(i)
 	}
-	for i := range 3 { // whichever of them come first in the alphabet
+	for i := range 3 { // Try each node, because the founders depend on the sort order of the addresses.
 		if _, err := cluster.Restore(t.Context(), c.Config(i), bytes.NewReader(backup)); err != nil {
 			t.Fatal(err)
 		}
@@ -128,7 +129,7 @@ func TestRestore_rejectsUnsafeOrInvalidInput(t *testing.T) {
 		config.DataDir = filepath.Join(t.TempDir(), "data")
 		return config
 	}
-	wantError(t, newDirConfig(), backup, "address already in use") // the node itself runs
+	wantError(t, newDirConfig(), backup, "address already in use") // The node is still running.
 	c.Kill(1)
 	wantError(t, newDirConfig(), backup, "runs and holds data of this region")
 	killAll(c)
@@ -156,7 +157,7 @@ func TestRestore_rejectsUnsafeOrInvalidInput(t *testing.T) {
 	config = other.Config(0)
 	config.Keyring = c.Keyring
 	wantError(t, config, backup, `region "test"`)
-	twin := clustertest.New(t, 1, clustertest.Options{}) // of the same region, founded anew
+	twin := clustertest.New(t, 1, clustertest.Options{}) // a different cluster of the same region
 	killAll(twin)
 	twin.Wipe(0)
 	config = twin.Config(0)
@@ -164,7 +165,7 @@ func TestRestore_rejectsUnsafeOrInvalidInput(t *testing.T) {
 	wantError(t, config, backup, "only into its own cluster")
 }
 
-// An interrupted restore leaves a directory that no node starts on, and that is not restored into.
+// After an interrupted restore, no node starts on the directory, and another restore into it is rejected.
 func TestRestore_interruptedDirectoryIsRejected(t *testing.T) {
 	c, backup, _ := newClusterWithBackup(t, 1, clustertest.Options{})
 	killAll(c)
@@ -184,7 +185,7 @@ func TestRestore_interruptedDirectoryIsRejected(t *testing.T) {
 	}
 }
 
-// A region does not lock itself out: no voter leaves whom the others need.
+// A voter cannot be removed if the remaining voters need it for a majority.
 func TestRemove_keepsAMajority(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitReady()

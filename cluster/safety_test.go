@@ -18,11 +18,11 @@ import (
 	"domicile/internal/release"
 )
 
-// A leader that was cut off without noticing must not confirm reads, although it may hold its answer from followers that
-// have moved on since.
+// A leader that is partitioned without noticing must not confirm reads, even if it still has responses from followers
+// that have since moved to a new term.
 func TestRead_staleLeaderConfirmsNothing(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{Configure: func(_ int, config *cluster.Config) {
-		// A lease as long as possible keeps the old leader in office while the others elect a new one.
+		// The longest possible lease delays the old leader's step-down while the others elect a new one.
 		config.Timing.Heartbeat = 500 * time.Millisecond
 		config.Timing.Election = 500 * time.Millisecond
 		config.Timing.Lease = 500 * time.Millisecond
@@ -33,7 +33,7 @@ func TestRead_staleLeaderConfirmsNothing(t *testing.T) {
 	stop := make(chan struct{})
 	stale := make(chan int, 1)
 	go func() {
-		// Whatever the old leader confirms in this time must hold the writes acknowledged before the read began.
+		// Any read that the old leader confirms must contain the writes acknowledged before the read began.
 		count := 0
 		for {
 			select {
@@ -63,7 +63,7 @@ func TestRead_staleLeaderConfirmsNothing(t *testing.T) {
 	}
 }
 
-// Every reader sees every write acknowledged before it asked, on whichever node, while leadership moves.
+// A read on any node sees every previously acknowledged write, even during leadership transfers.
 func TestRead_yourWritesWhileLeadershipMoves(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitReady()
@@ -92,7 +92,8 @@ func TestRead_atLeastWaitsForLocalApply(t *testing.T) {
 	}
 }
 
-// Invariant 9: a node without its region answers nothing, but only after the cut-off, so that an election passes unnoticed.
+// Invariant 9: a partitioned node rejects local views. It does so only after Timing.Cutoff, so that an election does
+// not interrupt them.
 func TestRead_cutOffNodeRefusesLocalViews(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{Configure: func(_ int, config *cluster.Config) {
 		config.Timing.Cutoff = time.Second
@@ -130,7 +131,7 @@ func TestPropose_toleratesSkewedClocks(t *testing.T) {
 		for node := range 3 {
 			result, err := c.Node(node).Propose(t.Context(), clustertest.CreateOrganization(3*round+node))
 			if directory.KindOf(err) == directory.KindUnavailable {
-				continue // was under way when a leader with another clock took over: its fate is unknown, and it says so
+				continue // A leader with a different clock took over during the write, so its outcome is unknown.
 			}
 			if err != nil {
 				t.Fatalf("node %d in round %d: %v", node, round, err)
@@ -187,13 +188,13 @@ func TestRestart_fromSnapshotAndCompactedLog(t *testing.T) {
 		found, _ := filepath.Glob(filepath.Join(c.DataDir(c.Leader()), "snapshots", "*"))
 		return len(found) > 0
 	}, nil)
-	c.Start(absent) // too far behind for the log: gets the snapshot
+	c.Start(absent) // The node is too far behind for the log, so it receives a snapshot.
 	c.WaitReady()
 	if !hasOrganization(t, c.Node(absent), 119) {
 		t.Error("the node that was away did not catch up")
 	}
 	c.WaitSameDigests()
-	for _, i := range c.Running() { // and everything at once from disk
+	for _, i := range c.Running() { // Restart all nodes at once from their disks.
 		c.Kill(i)
 	}
 	for i := range 3 {
@@ -208,7 +209,7 @@ func TestRestart_fromSnapshotAndCompactedLog(t *testing.T) {
 	c.WaitSameDigests()
 }
 
-// A log that takes long to apply again leads to a snapshot, and a snapshot that takes long to fewer of them.
+// A snapshot is taken when replaying the log would be slow. The more a snapshot costs, the less often one is taken.
 func TestSnapshot_frequencyDependsOnCost(t *testing.T) {
 	c := clustertest.New(t, 1, clustertest.Options{Configure: func(_ int, config *cluster.Config) {
 		config.SnapshotCost = 1
@@ -216,7 +217,7 @@ func TestSnapshot_frequencyDependsOnCost(t *testing.T) {
 	}})
 	c.WaitReady()
 	newest := func() (index uint64) {
-		found, _ := filepath.Glob(filepath.Join(c.DataDir(0), "snapshots", "*-*[0-9]")) // not those that are being written
+		found, _ := filepath.Glob(filepath.Join(c.DataDir(0), "snapshots", "*-*[0-9]")) // Skip snapshots that are still being written.
 		for _, path := range found {
 			var term, at uint64
 			_, _ = fmt.Sscanf(filepath.Base(path), "%d-%d-", &term, &at)
@@ -228,7 +229,7 @@ func TestSnapshot_frequencyDependsOnCost(t *testing.T) {
 		propose(t, c.Node(0), clustertest.CreateOrganization(i))
 	}
 	clustertest.Eventually(t, "a snapshot is taken", func() bool { return newest() > 0 }, nil)
-	taken, last := 0, c.Node(0).Status().Commit // a snapshot that is under way now has none of the five
+	taken, last := 0, c.Node(0).Status().Commit // A snapshot that is already in progress contains none of the next five writes.
 	for i := range 5 {
 		propose(t, c.Node(0), clustertest.CreateOrganization(200+i))
 		time.Sleep(100 * time.Millisecond)
@@ -236,7 +237,7 @@ func TestSnapshot_frequencyDependsOnCost(t *testing.T) {
 			taken, last = taken+1, index
 		}
 	}
-	if taken > 2 { // of what was there before, and then perhaps of as much again
+	if taken > 2 { // Allow one snapshot for the earlier backlog, and possibly one more.
 		t.Errorf("five organizations beside 200 led to %d snapshots", taken)
 	}
 }
@@ -265,7 +266,7 @@ func TestMembership_joinPromoteWipeRemove(t *testing.T) {
 		t.Error("the new member does not hold the ledger")
 	}
 
-	// A node that lost its disk comes back as somebody else; its former self is gone from the list.
+	// A node that lost its disk joins as a new incarnation, and the previous one is removed.
 	former := c.Node(joined).Status().ID
 	c.Stop(joined)
 	c.Wipe(joined)
@@ -288,8 +289,8 @@ func TestMembership_joinPromoteWipeRemove(t *testing.T) {
 	propose(t, c.Node(0), clustertest.CreateOrganization(2))
 }
 
-// A follower may apply a committed entry before the leader does, and show it to a reader; the leader must then not answer a
-// read index from a state without it. It waits while a command may be on its way to its own state, and no longer.
+// A follower may apply a committed entry before the leader does and serve it to a reader. The leader must therefore not
+// return a read index from a state that lacks the entry. It waits exactly as long as a command may still be pending.
 func TestReadIndex_waitsForLeaderToApplyCommits(t *testing.T) {
 	c := clustertest.New(t, 1, clustertest.Options{})
 	c.WaitReady()
@@ -307,7 +308,7 @@ func TestReadIndex_waitsForLeaderToApplyCommits(t *testing.T) {
 	}
 }
 
-// A survey tells a member that runs from one that does not, and a node that was removed says so.
+// Survey distinguishes running nodes from stopped ones, and a removed node reports that it is not ready.
 func TestSurvey_reportsDownNodes(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitReady()
@@ -340,7 +341,7 @@ func TestSurvey_reportsDownNodes(t *testing.T) {
 	}, func() any { return c.Node(removed).Ready() })
 }
 
-// The leader removes itself by handing over first.
+// The leader transfers leadership before it removes itself.
 func TestMembership_removeTheLeader(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitReady()
@@ -355,7 +356,7 @@ func TestMembership_removeTheLeader(t *testing.T) {
 	}
 }
 
-// Invariant 8: a node of another region gets nothing but a refusal, whatever its seeds say.
+// Invariant 8: a node of another region is rejected, regardless of its seeds.
 func TestRegion_wrongRegionIsRefused(t *testing.T) {
 	eu := clustertest.New(t, 1, clustertest.Options{Region: "eu"})
 	eu.WaitReady()

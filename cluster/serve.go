@@ -17,20 +17,21 @@ import (
 	"domicile/fsm/wire"
 )
 
-// What a node asks of another one. Kinds are append-only, as released nodes know them.
+// Kinds of calls between nodes, each with its request → response. Released nodes depend on these values, so only append
+// new ones.
 const (
-	callHello           peer.Kind = 1  // who are you, and what do you know of a cluster → introduction
-	callPropose         peer.Kind = 2  // remaining milliseconds, trace, command → verdict
-	callIndex           peer.Kind = 3  // read index → readIndex
-	callTerm            peer.Kind = 4  // → the current term
-	callLost            peer.Kind = 5  // have you, too, lost this leader → bool, last index
-	callJoin            peer.Kind = 6  // make me a member → empty
-	callRemove          peer.Kind = 7  // remove a member → empty
-	callProgress        peer.Kind = 8  // nothing, or a command to apply first → progress
-	callHandOver        peer.Kind = 9  // hand leadership over → empty
-	callConfirmationAge peer.Kind = 10 // how long has this member not been confirmed → nanoseconds
-	callSignOff         peer.Kind = 11 // this node serves nobody any more → empty
-	callDescribe        peer.Kind = 12 // a position → what Config.Describe says
+	callHello           peer.Kind = 1  // identify the node and its cluster → helloResponse
+	callPropose         peer.Kind = 2  // remaining milliseconds, trace, command → result
+	callIndex           peer.Kind = 3  // get the read index → readIndex
+	callTerm            peer.Kind = 4  // get the current term → term
+	callLost            peer.Kind = 5  // leader address → whether the leader has crashed, last log index
+	callJoin            peer.Kind = 6  // add the caller to the cluster → empty
+	callRemove          peer.Kind = 7  // remove a node → empty
+	callProgress        peer.Kind = 8  // optional seq to wait for → progress
+	callHandOver        peer.Kind = 9  // transfer leadership → empty
+	callConfirmationAge peer.Kind = 10 // server ID → nanoseconds since that node was last confirmed
+	callSignOff         peer.Kind = 11 // the caller has stopped serving requests → empty
+	callDescribe        peer.Kind = 12 // position → result of Config.Describe
 	callChecksum        peer.Kind = 13 // subject, the caller's checkpoint → whether known, checksum at that index
 	callKeep            peer.Kind = 14 // server id, actor → empty
 )
@@ -44,7 +45,8 @@ type session struct {
 	signedOff atomic.Bool
 }
 
-// slowHandlers answer calls that may wait, each on a goroutine of its own. The quick ones are in session.handleFast.
+// slowHandlers handle calls that may block, each in its own goroutine. Non-blocking calls are handled in
+// session.handleFast.
 var slowHandlers = map[peer.Kind]func(*session, context.Context, *wire.Reader, *wire.Writer) error{
 	callHello:           (*session).handleHello,
 	callIndex:           (*session).handleReadIndex,
@@ -60,10 +62,11 @@ var slowHandlers = map[peer.Kind]func(*session, context.Context, *wire.Reader, *
 	callKeep:            (*session).handleKeep,
 }
 
-// maxSlowCalls bounds how many slow calls one peer may have under way.
+// maxSlowCalls limits the number of concurrent slow calls per peer.
 const maxSlowCalls = 256
 
-// rejectRemovedPeer is what a node hears that may not call this one; nil: it may.
+// rejectRemovedPeer returns the encoded error response for a peer that may not call this node, or nil if the peer is
+// allowed.
 func (n *Node) rejectRemovedPeer(from peer.Address) []byte {
 	if err := n.members.checkNotRemoved(from); err != nil {
 		return encodeFailure(err)
@@ -71,7 +74,7 @@ func (n *Node) rejectRemovedPeer(from peer.Address) []byte {
 	return nil
 }
 
-// serveCalls reads requests until the connection ends.
+// serveCalls serves a peer's requests until the connection is closed.
 func (n *Node) serveCalls(ctx context.Context, from peer.Conn) {
 	s := &session{node: n, peer: from, outbox: peer.NewOutbox()}
 	ctx, cancel := context.WithCancel(ctx)
@@ -101,7 +104,8 @@ func (n *Node) serveCalls(ctx context.Context, from peer.Conn) {
 	work.Wait()
 }
 
-// handleFast answers, or starts, the calls that never block, which are the most frequent ones.
+// handleFast handles the calls that never block, which are also the most frequent ones. It reports whether it handled
+// f.
 func (s *session) handleFast(f peer.Frame) bool {
 	switch f.Kind {
 	case callPropose:
@@ -139,7 +143,8 @@ func (s *session) handleSlow(ctx context.Context, f peer.Frame) {
 	_ = s.outbox.Put(peer.KindResponse, f.Number, w.Bytes())
 }
 
-// handlePropose queues a forwarded command. A node that does not lead refuses it: no command makes a second hop.
+// handlePropose queues a forwarded command. A node that is not the leader rejects the command instead of forwarding it
+// again.
 func (s *session) handlePropose(f peer.Frame) {
 	r := wire.NewReader(string(f.Body[:min(len(f.Body), maxPreamble)]))
 	remaining := time.Duration(r.Uint()) * time.Millisecond
@@ -197,7 +202,8 @@ func (s *session) handleReadIndex(ctx context.Context, _ *wire.Reader, w *wire.W
 	return nil
 }
 
-// handleLeaderLost answers whether this node, too, finds the leader's process gone, and how far its log reaches.
+// handleLeaderLost serves callLost. It reports whether this node also finds that the leader's process has exited, and
+// the index of its last log entry.
 func (s *session) handleLeaderLost(ctx context.Context, r *wire.Reader, w *wire.Writer) error {
 	server := raft.ServerAddress(r.Text())
 	if err := r.Done(); err != nil {
@@ -210,7 +216,7 @@ func (s *session) handleLeaderLost(ctx context.Context, r *wire.Reader, w *wire.
 
 func (s *session) handleRemove(ctx context.Context, r *wire.Reader, _ *wire.Writer) error {
 	id, actor := r.Text(), ""
-	if r.Len() > 0 { // releases before v0.6 do not say
+	if r.Len() > 0 { // Releases before v0.6 do not send the actor.
 		actor = r.Text()
 	}
 	if err := r.Done(); err != nil {

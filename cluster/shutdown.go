@@ -7,16 +7,18 @@ import (
 	"time"
 )
 
-// raftStopTimeout bounds the wait for raft to stop: a hung disk must not keep the process.
+// raftStopTimeout limits the wait for Raft to stop, so that a hung disk cannot prevent the process from exiting.
 const raftStopTimeout = 5 * time.Second
 
-// Drain makes Ready fail, so that load balancers stop sending requests here; the node continues to work. To stop a process:
-// Drain, wait a few seconds for the load balancers, stop the HTTP server, then Shutdown.
+// Drain causes Ready to fail, so that load balancers stop sending requests to this node. The node keeps working. To
+// stop a process, call Drain, wait a few seconds for the load balancers, stop the HTTP server, and then call Shutdown.
 func (n *Node) Drain() { n.draining.Store(true) }
 
-// Shutdown ends the node in order: no forwarded writes any more, leadership handed over, writes under way finished, peers
-// told, raft stopped, disk closed. The node stays a member. Whatever ctx leaves no time for is skipped: with a ctx that has
-// ended, the node drops every connection at once, as if its process had been killed, and only closes its files.
+// Shutdown stops the node gracefully. It stops accepting forwarded writes, transfers leadership, finishes writes in
+// flight, notifies its peers, stops Raft and closes the disk. The node remains a member of the cluster.
+//
+// Steps are skipped once ctx is done. If ctx is already done, the node drops all connections immediately, as if its
+// process had been killed, and only closes its files.
 func (n *Node) Shutdown(ctx context.Context) error {
 	n.Drain()
 	n.leaving.Store(true)
@@ -38,7 +40,7 @@ func (n *Node) Shutdown(ctx context.Context) error {
 	return n.close()
 }
 
-// drainQueue waits until the leader's queue, with commands of others, is answered.
+// drainQueue waits until all queued commands, including those forwarded by other nodes, have a result.
 func (n *Node) drainQueue(ctx context.Context) {
 	ticker := time.NewTicker(5 * time.Millisecond)
 	defer ticker.Stop()
@@ -67,7 +69,7 @@ func (n *Node) close() error {
 			case <-n.stopRaft():
 			case <-time.After(raftStopTimeout):
 				err = fmt.Errorf("stop raft: %w", context.DeadlineExceeded)
-				return // raft still uses the disk: leave it open for the process's end
+				return // Raft is still using the disk, so leave it open until the process exits.
 			}
 		}
 		if n.transport != nil {

@@ -11,7 +11,7 @@ import (
 	"domicile/fsm/state"
 )
 
-// clients records what the region has told its callers.
+// clients records the responses that the region has returned to its callers.
 type clients struct {
 	requests sync.WaitGroup
 
@@ -57,7 +57,8 @@ func (w *world) write(m *machine) bool {
 	return err == nil
 }
 
-// read takes a confirmed view on a machine, checks it against all earlier responses, and reports whether it got one.
+// read gets a confirmed view on a machine and checks it against all earlier responses. It reports whether it got a
+// view.
 func (w *world) read(m *machine) bool {
 	n := m.node()
 	if n == nil {
@@ -110,7 +111,7 @@ func (w *world) mustAgree() {
 	})
 }
 
-// mustCompareEqual starts a comparison of the full state, and waits until every node has found all others equal.
+// mustCompareEqual starts a comparison of the full state, and waits until every node has found that all digests match.
 func (w *world) mustCompareEqual() {
 	w.t.Helper()
 	start := time.Now()

@@ -11,7 +11,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// loseResponses delivers entries to a machine if deliver says so, and never lets the leader see the response.
+// loseResponses drops all of a machine's responses to requests with entries. The entries are delivered only while
+// deliver returns true.
 func loseResponses(to *machine, deliver func() bool) fault {
 	return fault{request: func(m message, send func() error) error {
 		if args, ok := m.args.(*raft.AppendEntriesRequest); !ok || m.to != to.name || len(args.Entries) == 0 {
@@ -102,7 +103,7 @@ func TestDivergence_keepDoesNotWaitForASlowSnapshot(t *testing.T) {
 	})
 }
 
-// Three of five voters run. Demoting the one that still lacks the entry would leave no majority.
+// Three of five voters are running. Demoting the one that still lacks the entry would leave no majority.
 func TestDivergence_keepWaitsForAVoterThatTheMajorityNeeds(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		w.bootstrap(5)

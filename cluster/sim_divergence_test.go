@@ -19,8 +19,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// forkLog makes one write through the leader, and gives each group of followers another entry in its place. The seq stays
-// equal on all nodes, as it did under raft issue 695.
+// forkLog performs one write through the leader, and delivers a different entry at that index to each group of
+// followers. The seq stays equal on all nodes, as it did in hashicorp/raft issue 695.
 func (w *world) forkLog(groups ...[]*machine) {
 	w.t.Helper()
 	w.expectDivergence.Store(true)
@@ -43,7 +43,8 @@ func (w *world) forkLog(groups ...[]*machine) {
 	}
 }
 
-// forkState changes the state of an idle node but not its running checksum, like divergence from before the upgrade.
+// forkState changes the state of an idle node without changing its running checksum. This simulates a divergence that
+// predates the checksum.
 func (w *world) forkState(m *machine, variant uint64) {
 	w.t.Helper()
 	w.expectDivergence.Store(true)
@@ -161,7 +162,8 @@ func TestDivergence_leaderIsExcludedWithinASecond(t *testing.T) {
 	})
 }
 
-// The node has a command where the others have the entry with which raft begins a term, and nothing is written afterwards.
+// One node has a command at the index where the others have Raft's no-op entry of a new term. Nothing is written
+// afterwards.
 func TestDivergence_extraCommandIsFoundInAnIdleRegion(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		w.expectDivergence.Store(true)
@@ -194,7 +196,7 @@ func TestDivergence_isFoundAfterARestartFromASnapshot(t *testing.T) {
 			time.Sleep(100 * time.Microsecond)
 		}
 		if err := n.Raft().Snapshot().Error(); err != nil {
-			w.t.Log(err) // It has noticed first. The log then has the entry.
+			w.t.Log(err) // The node excluded itself before the snapshot, so the entry is still in its log.
 		}
 		w.kill(diverged)
 		must(storage.Exclusion{Incarnation: "another"}.Write(diverged.dir))
@@ -242,7 +244,7 @@ func TestDivergence_withoutAMajorityStopsWritesUntilTheOperatorDecides(t *testin
 		}
 		w.retire(joiner)
 
-		// The voter that returns never had the entry. It must not side with whichever node happens to lead.
+		// The returning voter never had the entry. It must not side with whichever node happens to be the leader.
 		w.faults.clear()
 		if err := leader.node().HandOver(context.Background(), diverged.name); err != nil {
 			w.t.Fatal(err)
@@ -283,7 +285,7 @@ func TestDivergence_slowVoterThatHasTheEntryBreaksTheTie(t *testing.T) {
 		heal := w.faults.add(dropEntries(func(m message) bool { return m.to == diverged.name }))
 		w.forkLog([]*machine{diverged})
 		w.faults.addFor(2*time.Second, dropEntries(func(m message) bool { return m.to == witness.name }))
-		w.clients.requests.Go(func() { w.write(leader) }) // Only the two that differ get this later entry.
+		w.clients.requests.Go(func() { w.write(leader) }) // Only the two nodes in the dispute receive this later entry.
 		time.Sleep(20 * time.Millisecond)
 		heal()
 		w.awaitDivergence(2*time.Second, directory.DivergenceDisputed, leader, diverged)
@@ -292,7 +294,7 @@ func TestDivergence_slowVoterThatHasTheEntryBreaksTheTie(t *testing.T) {
 	})
 }
 
-// The node that differs is lost. The majority consists of the kept node and one that never had the entry.
+// The diverged node is down. The majority consists of the kept node and one that never had the entry.
 func TestDivergence_keepNeedsOnlyAMajority(t *testing.T) {
 	for _, test := range []struct{ restart, swap bool }{{false, false}, {false, true}, {true, false}, {true, true}} {
 		simulate(t, 1, func(w *world) {
@@ -304,7 +306,7 @@ func TestDivergence_keepNeedsOnlyAMajority(t *testing.T) {
 			w.forkLog([]*machine{diverged})
 			w.awaitDivergence(time.Second, directory.DivergenceDisputed, leader, diverged)
 			w.faults.clear()
-			time.Sleep(time.Second) // A request from before the dispute may still be on its way.
+			time.Sleep(time.Second) // A request from before the dispute may still be in flight.
 			w.revive(behind)
 			time.Sleep(15 * time.Second)
 			w.kill(diverged)
@@ -359,7 +361,7 @@ func TestDivergence_operatorKeepsOneOfThreeVersions(t *testing.T) {
 		}
 		w.forkLog([]*machine{kept}, []*machine{third})
 		w.awaitDivergence(time.Second, directory.DivergenceDisputed, w.all()...)
-		time.Sleep(100 * time.Millisecond) // The nodes store the dispute.
+		time.Sleep(100 * time.Millisecond) // Give the nodes time to store the dispute.
 
 		w.restart(w.all()...)
 		for range 1000 {
@@ -474,7 +476,7 @@ func TestDivergence_fullComparisonRequiresSameRelease(t *testing.T) {
 			w.t.Error("the leader started a comparison")
 		}
 
-		// The node was upgraded after the leader had asked.
+		// Simulate a node that was upgraded after the leader had checked the releases.
 		must(leader.node().Compare())
 		time.Sleep(3 * time.Second)
 		w.awaitDivergence(time.Millisecond, directory.DivergenceNone, w.all()...)

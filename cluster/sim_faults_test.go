@@ -19,13 +19,13 @@ import (
 type fault struct {
 	// latency returns an extra delay for data between two addresses.
 	latency func(from, to string) time.Duration
-	// request sends a request of raft, or does not. It may block.
+	// request intercepts a Raft RPC, and decides whether to send it. It may block.
 	request func(m message, send func() error) error
-	// write makes a write to a disk, or does not. It may block.
+	// write intercepts a disk write, and decides whether to perform it. It may block.
 	write func(p *process, op string, write func() error) error
 }
 
-// message is a request of raft.
+// message describes a Raft RPC.
 type message struct {
 	from, to string // node names
 	args     any
@@ -39,7 +39,7 @@ func (m message) isHeartbeat() bool {
 // faults is the set of active faults.
 type faults struct {
 	mu     sync.Mutex
-	active []*fault // replaced, never changed; guarded by mu
+	active []*fault // copy-on-write; guarded by mu
 }
 
 func (fs *faults) add(f fault) (remove func()) {
@@ -77,7 +77,7 @@ func (w *world) latency(from, to string) time.Duration {
 	return latency
 }
 
-// hold delays the requests that match until release is called.
+// hold delays matching requests until release is called.
 func (w *world) hold(match func(message) bool) (release func()) {
 	released := make(chan struct{})
 	remove := w.faults.add(fault{request: func(m message, send func() error) error {
@@ -94,7 +94,7 @@ func (w *world) hold(match func(message) bool) (release func()) {
 	return release
 }
 
-// slowDisk makes each flush of some machines take d. bbolt flushes twice for each write.
+// slowDisk delays each disk flush on the given machines by d. bbolt flushes twice for each write.
 func slowDisk(d time.Duration, machines ...*machine) fault {
 	return fault{write: func(p *process, _ string, write func() error) error {
 		if slices.Contains(machines, p.machine) {
@@ -116,7 +116,7 @@ func dropEntries(match func(message) bool) fault {
 	}}
 }
 
-// simTransport sits between the workarounds and the network, so it sees what really leaves a node.
+// simTransport wraps the network below the raftfix workarounds, so it sees the requests that a node actually sends.
 type simTransport struct {
 	raftfix.Network
 	w *world
@@ -167,7 +167,7 @@ func (d simDisk) Call(op string, call func() error) error {
 		return call()
 	}
 	time.Sleep(d.w.between(500*time.Microsecond, 5*time.Millisecond))
-	if d.p.node.Load() == nil { // Faults begin once the node has started.
+	if d.p.node.Load() == nil { // Faults apply only after the node has started.
 		return call()
 	}
 	write := func() error {

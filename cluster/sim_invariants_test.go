@@ -13,10 +13,12 @@ import (
 	"domicile/cluster/storage"
 )
 
-// invariants checks the causes of lost writes, which show long before a client could notice an effect.
+// invariants checks for the conditions that cause lost writes. They are detectable long before a client would notice
+// the loss.
 type invariants struct {
 	logger *slog.Logger
-	// expectDivergence is set by tests that make nodes differ. In all others, the detector must never raise an alarm.
+	// expectDivergence is set by tests that cause nodes to diverge. In all other tests, the detector must never raise
+	// an alarm.
 	expectDivergence atomic.Bool
 
 	mu        sync.Mutex
@@ -50,7 +52,7 @@ func (v *invariants) reportViolation(format string, args ...any) {
 func (v *invariants) reportViolationLocked(format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
 	v.logger.Error("SIM violation: " + text)
-	if len(v.recorded) < 5 { // Later ones are mostly consequences.
+	if len(v.recorded) < 5 { // Later violations are mostly consequences of the first ones.
 		v.recorded = append(v.recorded, text)
 	}
 }
@@ -61,7 +63,7 @@ func (v *invariants) violations() []string {
 	return slices.Clone(v.recorded)
 }
 
-// checkNode checks that a node's state has not gone back, and that it has committed the same entries as all others.
+// checkNode checks that a node's seq has not decreased, and that it has committed the same entries as all other nodes.
 func (v *invariants) checkNode(p *process) {
 	n := p.node.Load()
 	if n == nil || p.killed.Load() || v.expectDivergence.Load() {
@@ -86,7 +88,7 @@ func (v *invariants) checkNode(p *process) {
 	for ; p.checked < commit; p.checked++ {
 		var entry raft.Log
 		if n.Storage().Logs.GetLog(p.checked+1, &entry) != nil {
-			return // A snapshot has just replaced it.
+			return // A snapshot has just replaced the entry.
 		}
 		id := entryID{entry.Term, entry.Type, sha256.Sum256(entry.Data)}
 		if other, ok := v.committed[entry.Index]; !ok {
@@ -125,7 +127,7 @@ func (v *invariants) resetDisk(m *machine) {
 	delete(v.disks, m)
 }
 
-// resetRegion starts the checks afresh for a region that was restored.
+// resetRegion resets the checks after a region was restored.
 func (v *invariants) resetRegion() {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -134,7 +136,8 @@ func (v *invariants) resetRegion() {
 	v.expectDivergence.Store(false)
 }
 
-// checkRequest checks that a term has one leader, which sends nothing from a later term and commits only what it has sent.
+// checkRequest checks that each term has only one leader, and that the leader neither sends entries of a later term nor
+// commits entries beyond those it has sent.
 func (v *invariants) checkRequest(m message) {
 	args, ok := m.args.(*raft.AppendEntriesRequest)
 	if !ok {

@@ -17,9 +17,9 @@ import (
 	"domicile/cluster/storage"
 )
 
-// The tests in this file script orders of events that random faults hit too rarely.
+// The tests in this file script sequences of events that random faults produce too rarely.
 
-// startThreeNodes founds a region of three nodes.
+// startThreeNodes bootstraps a region of three nodes.
 func (w *world) startThreeNodes() (leader, second, third *machine) {
 	w.t.Helper()
 	w.bootstrap(3)
@@ -28,7 +28,7 @@ func (w *world) startThreeNodes() (leader, second, third *machine) {
 	return leader, followers[0], followers[1]
 }
 
-// elect makes a node the leader without the consent of the current one.
+// elect forces an election that m wins, without a leadership transfer.
 func (w *world) elect(m *machine) {
 	w.t.Helper()
 	w.await(m.name+" has all entries", time.Second, func() bool {
@@ -39,7 +39,8 @@ func (w *world) elect(m *machine) {
 	w.await(m.name+" leads", time.Second, func() bool { return w.leader() == m })
 }
 
-// The old leader gets its successor's heartbeat first, a forwarded write second, and everything else third (raft issue 695).
+// The old leader receives its successor's heartbeat, then a forwarded write, and only then all other messages
+// (hashicorp/raft issue 695).
 func TestSimulation_replacedLeaderStoresNoLateWrite(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		old, successor, _ := w.startThreeNodes()
@@ -69,7 +70,7 @@ func TestSimulation_replacedLeaderStoresNoLateWrite(t *testing.T) {
 	})
 }
 
-// Heartbeats wait for nothing, although raft's main loop waits for the disk.
+// Heartbeats are not delayed while Raft's main loop waits for the disk.
 func TestSimulation_slowDisksCauseNoElection(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		leader, _, _ := w.startThreeNodes()
@@ -101,7 +102,7 @@ func TestSimulation_killedLeaderIsReplacedOnSlowDisks(t *testing.T) {
 	})
 }
 
-// A rival gets no pre-vote while a candidate's election is open, but does afterwards.
+// A candidate grants no pre-vote to a rival while its own election is in progress, but does afterwards.
 func TestSimulation_candidateGrantsNoPreVote(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		w.configure = func(c *cluster.Config) {
@@ -133,7 +134,8 @@ func newRPCHeader(from raft.ServerAddress) raft.RPCHeader {
 	return raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(peer.ParseAddress(from).ID), Addr: []byte(from)}
 }
 
-// A transfer to a lagging follower is interrupted, and the same node leads again later (raft issue 696).
+// A leadership transfer to a lagging follower is interrupted, and the original leader is later elected again
+// (hashicorp/raft issue 696).
 func TestSimulation_interruptedTransferDoesNotStopTheRegion(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		first, lagging, third := w.startThreeNodes()
@@ -155,7 +157,8 @@ func TestSimulation_interruptedTransferDoesNotStopTheRegion(t *testing.T) {
 	})
 }
 
-// checkDisk looks at the vote after each write, which covers a crash between the two parts (raft issue 746).
+// checkDisk verifies the stored vote after each write, which covers a crash between the two writes of a vote
+// (hashicorp/raft issue 746).
 func TestSimulation_voteForAnotherCandidateIsNeverHalfStored(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		_, second, third := w.startThreeNodes()
@@ -188,7 +191,8 @@ func TestSimulation_replacedLeaderSendsNothingInItsOldTerm(t *testing.T) {
 	})
 }
 
-// A leader that has missed a follower's responses sends it a snapshot that is older than its state (raft issue 721).
+// A leader that has missed a follower's responses sends a snapshot that is older than the follower's state
+// (hashicorp/raft issue 721).
 func TestSimulation_oldSnapshotIsNotInstalled(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		leader, follower, _ := w.startThreeNodes()
@@ -230,7 +234,8 @@ func (w *world) snapshotAfter(leader *machine, entries int) {
 	must(leader.node().Raft().Snapshot().Error())
 }
 
-// The leader repeats entries after the snapshot, whose last entry is not in the follower's log (raft issue 248).
+// The leader resends entries that follow a snapshot whose last entry is not in the follower's log (hashicorp/raft issue
+// 248).
 func TestSimulation_lostResponseAfterASnapshotIsHarmless(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		w.configure = func(c *cluster.Config) { c.TrailingLogs = 2 }
@@ -258,7 +263,8 @@ func TestSimulation_lostResponseAfterASnapshotIsHarmless(t *testing.T) {
 	})
 }
 
-// A replaced leader has uncommitted entries up to and beyond the index of its successor's snapshot (raft issue 697).
+// A deposed leader has uncommitted entries up to and beyond the index of its successor's snapshot (hashicorp/raft issue
+// 697).
 func TestSimulation_logThatContradictsASnapshotIsDeleted(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		w.configure = func(c *cluster.Config) { c.TrailingLogs = 2 }
@@ -320,7 +326,7 @@ func fullDisk(m *machine) fault {
 	}}
 }
 
-// raft would keep a configuration that it could not store (raft issue 726).
+// Without a restart, Raft would keep using a configuration that it failed to store (hashicorp/raft issue 726).
 func TestSimulation_leaderThatCannotStoreAConfigurationRestarts(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		leader, second, _ := w.startThreeNodes()

@@ -28,8 +28,9 @@ const (
 	recoveryLimit = 30 * time.Second
 )
 
-// Each seed chooses a size and some kinds of faults, and injects them while clients write and read. Afterwards a minority
-// may stay down. The others must serve again, and in the end all nodes must have every acknowledged write.
+// Each seed selects a cluster size and a set of fault kinds, and injects those faults while clients write and read.
+// Afterwards a minority of the nodes may stay down. The others must resume serving, and in the end all nodes must have
+// every acknowledged write.
 func TestSimulation_randomFaults(t *testing.T) {
 	for seed := *firstSeed; seed < *firstSeed+*seedCount; seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
@@ -65,7 +66,7 @@ func runRandomFaults(w *world, plan *lockedRand) {
 		if leader := w.leader(); plan.chance(0.5) && leader != nil {
 			victim = leader
 		}
-		for more := true; more; more = plan.chance(0.5) { // Faults of one node often come together.
+		for more := true; more; more = plan.chance(0.5) { // Faults on one node often occur together.
 			kind, d := pick(plan, kinds), plan.between(20*time.Millisecond, 3*time.Second)
 			w.logger.Info("SIM fault", "kind", kind.name, "node", victim.name, "for", d)
 			kind.inject(w, victim, d)
@@ -97,7 +98,8 @@ func runRandomFaults(w *world, plan *lockedRand) {
 	}
 }
 
-// stopSnapshots keeps a new snapshot from freeing a follower that is stuck. A real node may take none for hours.
+// stopSnapshots prevents new snapshots, which could unblock a stuck follower and hide the bug. A real node may take no
+// snapshot for hours.
 func stopSnapshots(w *world) {
 	for _, m := range w.all() {
 		if n := m.node(); n != nil {
@@ -158,7 +160,7 @@ var faultKinds = []faultKind{
 			func(from, to string) bool { return from == victim.address && to == other.address },
 		})
 		w.faults.addFor(d, fault{latency: func(from, to string) time.Duration {
-			if isCut(from, to) { // Each connection retransmits by its own timer.
+			if isCut(from, to) { // Each connection has its own retransmission timer.
 				return time.Until(end) + w.between(time.Millisecond, 200*time.Millisecond)
 			}
 			return 0
@@ -174,12 +176,12 @@ var faultKinds = []faultKind{
 	}},
 	{"leadership transfer", func(w *world, victim *machine, _ time.Duration) {
 		if n, to := victim.node(), pick(w.lockedRand, w.all()); n != nil {
-			w.clients.requests.Go(func() { _ = n.HandOver(context.Background(), to.name) }) // It may fail.
+			w.clients.requests.Go(func() { _ = n.HandOver(context.Background(), to.name) }) // The transfer is allowed to fail.
 		}
 	}},
 	{"comparison", func(w *world, victim *machine, _ time.Duration) {
 		if n := victim.node(); n != nil {
-			go func() { _ = n.Compare() }() // It fails on a follower, and never returns if the node crashes.
+			go func() { _ = n.Compare() }() // Compare fails on a follower, and never returns if the node crashes.
 		}
 	}},
 	{"crash", func(w *world, victim *machine, _ time.Duration) {
@@ -197,8 +199,8 @@ var faultKinds = []faultKind{
 	}},
 }
 
-// runMembershipChanges adds, replaces and removes nodes. Like an operator, it lets one change finish before the next, and it
-// reports whether the last one did.
+// runMembershipChanges adds, replaces and removes nodes. Like an operator, it waits for each change to finish before it
+// starts the next. It reports whether the last change finished.
 func runMembershipChanges(ctx context.Context, w *world, size int) (settled bool) {
 	for pause.For(ctx, w.between(200*time.Millisecond, 4*time.Second)) == nil {
 		switch m := pick(w.lockedRand, w.all()); {
@@ -231,12 +233,12 @@ func removeNode(ctx context.Context, w *world, m *machine) {
 	}
 }
 
-// leavingMachines lists the machines whose removal may or may not have happened.
+// leavingMachines returns the machines whose removal was requested but is not known to have completed.
 func leavingMachines(w *world) []*machine {
 	return slices.DeleteFunc(w.all(), func(m *machine) bool { return !m.leaving.Load() })
 }
 
-// areAllVoters reports whether the region has committed a configuration in which exactly the current nodes vote.
+// areAllVoters reports whether the region has committed a configuration whose voters are exactly the current nodes.
 func areAllVoters(w *world) bool {
 	leader := w.leader()
 	if leader == nil {

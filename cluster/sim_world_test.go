@@ -26,8 +26,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// world runs real nodes on a fake clock, over a network in memory and on real files. Its supervisor restarts a node that
-// exits. The invariants are checked at each of a node's disk writes and raft requests.
+// world is a simulation that runs real nodes with a fake clock, an in-memory network and real files. It restarts nodes
+// that exit, like a supervisor. The invariants are checked on every disk write and Raft RPC.
 type world struct {
 	*lockedRand
 	*invariants
@@ -38,7 +38,7 @@ type world struct {
 	faults    faults
 	configure func(*cluster.Config)
 	clients   clients
-	releases  []func() // releases the requests that a script holds
+	releases  []func() // functions that release the requests delayed by hold
 
 	ca      []byte
 	caKey   seal.Secret
@@ -49,26 +49,26 @@ type world struct {
 	machines []*machine // guarded by mu
 }
 
-// machine is where one node runs, across restarts.
+// A machine hosts one node across restarts.
 type machine struct {
 	name, address, dir string
-	release            string // empty for this one
+	release            string // empty for the current release
 	credentials        *seal.PeerCredentials
-	founders           []string // the seeds until the region exists
+	founders           []string // seeds to use until the region is bootstrapped
 	process            atomic.Pointer[process]
 	exits              atomic.Int64
-	leaving            atomic.Bool // its removal was requested
-	retired            atomic.Bool // it was removed from the region
-	keepDown           atomic.Bool // the supervisor must not restart it
+	leaving            atomic.Bool // the node's removal was requested
+	retired            atomic.Bool // the node was removed from the region
+	keepDown           atomic.Bool // the node must not be restarted
 }
 
 // process is one run of a node.
 type process struct {
 	machine *machine
-	node    atomic.Pointer[cluster.Node] // nil while it starts
+	node    atomic.Pointer[cluster.Node] // nil while the node is starting
 	killed  atomic.Bool
 
-	// The invariants' progress, guarded by their lock.
+	// Progress of the invariant checks, guarded by invariants.mu.
 	checked, restores, seq uint64
 }
 
@@ -80,8 +80,9 @@ func (m *machine) node() *cluster.Node {
 	return nil
 }
 
-// simulate runs a test in a world without nodes. The log goes to a file as it is written, so that it survives a panic. It is
-// deleted if the test passes: the scheduler and raft's timers are not seeded, so a failure may never happen again.
+// simulate runs test in a new world without nodes. The log is written directly to a file, so that it survives a panic.
+// The file is kept if the test fails, because the scheduler and Raft's timers are not seeded and the failure may not be
+// reproducible.
 func simulate(t *testing.T, seed uint64, test func(*world)) {
 	t.Helper()
 	file, err := os.CreateTemp("", "domicile-"+strings.ReplaceAll(t.Name(), "/", "-")+"-*.log")
@@ -120,7 +121,7 @@ func simulate(t *testing.T, seed uint64, test func(*world)) {
 	})
 }
 
-// bootstrap starts the first nodes and waits until they serve.
+// bootstrap starts the initial nodes and waits until they serve requests.
 func (w *world) bootstrap(size int) []*machine {
 	w.t.Helper()
 	var seeds []string
@@ -158,26 +159,26 @@ func (w *world) addMachine() *machine {
 	return m
 }
 
-// must is for the setup of a machine, which also runs outside of the test's goroutine.
+// must panics if err is not nil. It replaces t.Fatal in setup code that also runs outside the test's goroutine.
 func must(err error) {
 	if err != nil {
 		panic(err)
 	}
 }
 
-// all lists the machines that belong to the region, running or not.
+// all returns the machines that belong to the region, whether or not they are running.
 func (w *world) all() []*machine {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return slices.DeleteFunc(slices.Clone(w.machines), func(m *machine) bool { return m.retired.Load() })
 }
 
-// without returns all machines but these.
+// without returns all machines except the given ones.
 func (w *world) without(excluded ...*machine) []*machine {
 	return slices.DeleteFunc(w.all(), func(m *machine) bool { return slices.Contains(excluded, m) })
 }
 
-// leader returns the machine that leads in the highest term, or nil.
+// leader returns the leader with the highest term, or nil if there is none.
 func (w *world) leader() (leader *machine) {
 	var term uint64
 	for _, m := range w.all() {
@@ -209,7 +210,7 @@ func (w *world) config(m *machine) cluster.Config {
 	return config
 }
 
-// start starts the node of a machine, unless one is running or the machine is held.
+// start starts the machine's node, unless it is already running or must be kept down.
 func (w *world) start(m *machine) {
 	p := &process{machine: m}
 	if m.keepDown.Load() || !m.process.CompareAndSwap(nil, p) {
@@ -220,7 +221,7 @@ func (w *world) start(m *machine) {
 		if p.killed.Load() {
 			return
 		}
-		// A stuck transfer and a stale log need a restart. Both are rare, and the restart cures them.
+		// A stuck transfer or a stale log requires a restart. Both are rare, so only two such exits are allowed.
 		if exits := m.exits.Add(1); code != cluster.ExitStalled || exits > 2 {
 			w.reportViolation("exit %d of %s has status %d", exits, m.name, code)
 		}
@@ -239,7 +240,7 @@ func (w *world) start(m *machine) {
 	p.node.Store(n)
 }
 
-// crash ends a process at once, and has the supervisor restart it. It may be called from the node's own goroutines.
+// crash kills a process immediately and schedules its restart. It may be called from the node's own goroutines.
 func (w *world) crash(p *process) {
 	n := p.node.Load()
 	if n == nil || p.killed.Swap(true) {
@@ -260,12 +261,12 @@ func (w *world) crash(p *process) {
 	})
 }
 
-// kill crashes a machine's node, and keeps it down until revive.
+// kill crashes a machine's node, and keeps it down until revive is called.
 func (w *world) kill(m *machine) {
 	m.keepDown.Store(true)
 	for p := m.process.Load(); p != nil; p = m.process.Load() {
 		w.crash(p)
-		time.Sleep(time.Millisecond) // It may still be starting, or release its files.
+		time.Sleep(time.Millisecond) // The node may still be starting, or closing its files.
 	}
 }
 
@@ -274,14 +275,14 @@ func (w *world) revive(m *machine) {
 	w.start(m)
 }
 
-// wipe replaces the disk of a machine whose node was killed.
+// wipe deletes the data directory of a machine whose node was killed.
 func (w *world) wipe(m *machine) {
 	w.logger.Info("SIM wipe", "node", m.name)
 	must(os.RemoveAll(m.dir))
 	w.resetDisk(m)
 }
 
-// retire stops a machine for good.
+// retire stops a machine permanently.
 func (w *world) retire(m *machine) {
 	m.retired.Store(true)
 	w.kill(m)
@@ -348,7 +349,7 @@ func (d *lockedRand) float() float64 {
 
 func (d *lockedRand) chance(p float64) bool { return d.float() < p }
 
-// between returns a duration whose logarithm is uniform, so that each order of magnitude is equally likely.
+// between returns a random duration from a log-uniform distribution, so that each order of magnitude is equally likely.
 func (d *lockedRand) between(low, high time.Duration) time.Duration {
 	return time.Duration(float64(low) * math.Pow(float64(high)/float64(low), d.float()))
 }

@@ -17,13 +17,13 @@ import (
 	"domicile/fsm/directory"
 )
 
-// maxReadyAge is how old the newest confirmation of a ready node may be.
+// maxReadyAge is the maximum age of the last confirmation for a node to be ready.
 const maxReadyAge = 2 * time.Second
 
-// maxLoopStall is for how long raft's main loop of a live node may not answer.
+// maxLoopStall is how long Raft's main loop may be unresponsive before Live fails.
 const maxLoopStall = 30 * time.Second
 
-// Status is what an operator wants to know of a node at a glance.
+// Status summarizes the state of a node for operators.
 type Status struct {
 	Node        string               `json:"node"`
 	ID          string               `json:"id"`
@@ -33,25 +33,25 @@ type Status struct {
 	Role        string               `json:"role"`   // leader, follower, candidate or shutdown
 	Leader      string               `json:"leader"` // the leader's node name, "" when none is known
 	Term        uint64               `json:"term"`
-	Last        uint64               `json:"last"`    // newest entry in the log
-	Commit      uint64               `json:"commit"`  // newest entry known to be committed
-	Applied     uint64               `json:"applied"` // newest command entry in the state
-	Seq         uint64               `json:"seq"`     // newest command in the state
-	At          time.Time            `json:"at"`      // newest stamp in the state
+	Last        uint64               `json:"last"`    // index of the last log entry
+	Commit      uint64               `json:"commit"`  // index of the last entry known to be committed
+	Applied     uint64               `json:"applied"` // index of the last applied command entry
+	Seq         uint64               `json:"seq"`     // seq of the last applied command
+	At          time.Time            `json:"at"`      // latest timestamp in the state
 	Level       uint64               `json:"level"`
-	ClockOffset time.Duration        `json:"clock_offset"` // that the ledger's time is ahead of this node's clock, nanoseconds
-	LastContact time.Duration        `json:"last_contact"` // since this node was last confirmed, nanoseconds; -1 for never
+	ClockOffset time.Duration        `json:"clock_offset"` // how far the ledger's time is ahead of this node's clock, in nanoseconds
+	LastContact time.Duration        `json:"last_contact"` // nanoseconds since this node was last confirmed; -1 if never
 	Draining    bool                 `json:"draining"`
 	Removed     bool                 `json:"removed"` // this node is no longer a member
-	Quiet       bool                 `json:"quiet"`   // the region was restored, and sends nothing yet
-	Ready       string               `json:"ready"`   // "" when ready, or why not
+	Quiet       bool                 `json:"quiet"`   // the region was restored and is in quiet mode
+	Ready       string               `json:"ready"`   // why the node is not ready; empty if it is ready
 	Certificate time.Time            `json:"certificate_expires"`
 	Divergence  directory.Divergence `json:"divergence,omitempty"`
-	Compared    time.Time            `json:"compared,omitzero"` // when all members in service last had the same full state
+	Compared    time.Time            `json:"compared,omitzero"` // when all nodes in service last had the same full state
 	Members     []directory.Member   `json:"members"`
 }
 
-// Status describes the node as it is now. It never waits.
+// Status returns the node's current status. It never blocks.
 func (n *Node) Status() Status {
 	view := n.fsm.View()
 	s := Status{
@@ -91,7 +91,7 @@ func (n *Node) Status() Status {
 // then it sends nothing to other systems.
 func (n *Node) Quiet() bool { return n.fsm.View().QuietSince() != 0 }
 
-// ledgerClockOffset is how far the ledger's time is ahead of this node's clock, as of the newest word of the leader.
+// ledgerClockOffset returns how far the ledger's time is ahead of this node's clock, as of the leader's last response.
 func (n *Node) ledgerClockOffset() time.Duration {
 	return time.Duration(n.clockOffset.Load()) * time.Microsecond
 }
@@ -100,7 +100,7 @@ var roleNames = map[raft.RaftState]string{
 	raft.Follower: "follower", raft.Candidate: "candidate", raft.Leader: "leader", raft.Shutdown: "shutdown",
 }
 
-// Members lists the cluster as this node knows it; empty until the node has become a member.
+// Members returns the cluster's members as this node knows them. The list is empty until the node has joined.
 func (n *Node) Members() []directory.Member {
 	leader := n.leadership.current.Load().address.ID
 	members := []directory.Member{}
@@ -117,33 +117,34 @@ func (n *Node) Members() []directory.Member {
 	return members
 }
 
-// surveyTimeout is how long a member has for answering a survey.
+// surveyTimeout is how long a node has to respond to a survey.
 const surveyTimeout = 500 * time.Millisecond
 
-// health is what this node says of itself.
+// health returns the health information that this node reports about itself.
 func (n *Node) health() directory.Health {
 	h := directory.Health{Version: n.comparisons.release, Seq: n.fsm.View().Seq(), Certificate: n.config.Credentials.NotAfter().UTC()}
 	h.DiskFull, h.Divergence = n.storage.IsLowOnSpace(), n.divergence.state()
 	var disk syscall.Statfs_t
-	if err := syscall.Statfs(n.config.DataDir, &disk); err == nil { // else it is not known
+	if err := syscall.Statfs(n.config.DataDir, &disk); err == nil { // On error, the disk size is reported as unknown.
 		h.DiskFree, h.DiskSize = disk.Bavail*uint64(disk.Bsize), disk.Blocks*uint64(disk.Bsize)
 	}
 	return h
 }
 
-// Survey is Members with their State, Health and Issuer: each is asked at once, and one that does not answer within half a second is down.
+// Survey is like Members, but also fills in State, Health and Issuer. It queries all nodes concurrently, and reports a
+// node as down if it does not respond within half a second.
 func (n *Node) Survey(ctx context.Context) []directory.Member {
 	return n.survey(ctx, n.fetchHealth, func(ctx context.Context, m *directory.Member) {
-		m.Issuer, _ = n.link.Issuer(ctx, addressOf(m)) // After an error, it is unknown.
+		m.Issuer, _ = n.link.Issuer(ctx, addressOf(m)) // On error, the issuer is left empty.
 	})
 }
 
-// surveyHealth is Survey without the issuers, each of which costs a new connection.
+// surveyHealth is like Survey, but omits the issuers, because fetching each one requires a new connection.
 func (n *Node) surveyHealth(ctx context.Context) []directory.Member {
 	return n.survey(ctx, n.fetchHealth)
 }
 
-// survey runs all questions for all members at once. Each question must set different fields.
+// survey runs all queries for all members concurrently. Each query must set different fields.
 func (n *Node) survey(ctx context.Context, queries ...func(context.Context, *directory.Member)) []directory.Member {
 	ctx, cancel := context.WithTimeout(ctx, surveyTimeout)
 	defer cancel()
@@ -172,9 +173,9 @@ func addressOf(m *directory.Member) peer.Address {
 	return peer.Address{ID: raft.ServerID(m.ID), Host: m.Address}
 }
 
-// Digest returns the seq of this node's state and the SHA-256 over all of it, in hex. Nodes that have applied the same log
-// have equal digests: compare at equal seq and equal Status.At, because a repeated request moves only the ledger's time. It
-// reads the whole ledger.
+// Digest returns the seq of this node's state and the hex-encoded SHA-256 hash of the entire state. Nodes that have
+// applied the same log have equal digests. Compare digests only if both the seq and Status.At are equal, because a
+// repeated request advances the ledger's time but not its seq. Digest reads the whole ledger.
 func (n *Node) Digest() (seq uint64, digest string) {
 	view := n.fsm.View()
 	sum := view.Digest()
@@ -183,7 +184,7 @@ func (n *Node) Digest() (seq uint64, digest string) {
 
 var errNotCaughtUp = errors.New("not caught up with the cluster since start")
 
-// Ready returns nil when this node should get requests, or why not. It never waits.
+// Ready returns nil if this node should receive requests, or an error that explains why it should not. It never blocks.
 func (n *Node) Ready() error {
 	if n.draining.Load() {
 		return errors.New("draining")
@@ -194,7 +195,7 @@ func (n *Node) Ready() error {
 	if n.divergence.differsFromLeader.Load() {
 		return errDiffers
 	}
-	// If no voter has room, taking all nodes out of the load balancer would only stop the reads too.
+	// If no voter has free space, taking all nodes out of the load balancer would only stop reads as well.
 	if err := n.storage.Healthy(); err != nil && (!errors.Is(err, storage.ErrLowSpace) || n.readiness.otherVoterHasSpace.Load()) {
 		return err
 	}
@@ -213,7 +214,8 @@ func (n *Node) Ready() error {
 	return nil
 }
 
-// checkRecentlyConfirmed returns an error if this node is cut off. It names the cause if that is a certificate.
+// checkRecentlyConfirmed returns an error if this node is cut off from the leader. If a certificate is the cause, the
+// error includes it.
 func (n *Node) checkRecentlyConfirmed() error {
 	var err error
 	age := n.reads.age()
@@ -231,7 +233,7 @@ func (n *Node) checkRecentlyConfirmed() error {
 	return err
 }
 
-// DiskWarning returns an error while the disk is nearly full, whether or not the node is ready. It never waits.
+// DiskWarning returns an error while the disk is nearly full, whether or not the node is ready. It never blocks.
 func (n *Node) DiskWarning() error {
 	if err := n.storage.Healthy(); errors.Is(err, storage.ErrLowSpace) {
 		return err
@@ -239,8 +241,8 @@ func (n *Node) DiskWarning() error {
 	return nil
 }
 
-// Live returns nil unless only a restart can help: raft's main loop has not answered for 30 s, or the disk hangs. Having
-// no leader, or being slow to restore, is no reason.
+// Live returns an error if the node needs a restart, because Raft's main loop has not responded for 30 s or the disk
+// hangs. A missing leader or a slow snapshot restore is not an error.
 func (n *Node) Live() error {
 	if elapsed := n.monitor.sinceLastResponse(); elapsed > maxLoopStall && n.installing.count.Load() == 0 {
 		return fmt.Errorf("raft has not answered for %s", elapsed.Round(time.Second))

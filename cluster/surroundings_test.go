@@ -17,13 +17,13 @@ import (
 	"domicile/fsm/directory"
 )
 
-// logRecorder keeps what an operator reads: every line from info on.
+// logRecorder collects the log lines that an operator would see, which are those at info level and above.
 type logRecorder struct {
 	mu    sync.Mutex
 	lines []string // guarded by mu
 }
 
-// recordingHandler is one node's way into the book.
+// recordingHandler is a slog.Handler that writes one node's log to a logRecorder.
 type recordingHandler struct {
 	recorder *logRecorder
 	node     string
@@ -46,7 +46,7 @@ func (j recordingHandler) Handle(_ context.Context, r slog.Record) error {
 	return nil
 }
 
-// find lists the lines that hold all these words.
+// find returns the lines that contain all of the given substrings.
 func (b *logRecorder) find(substrings ...string) []string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -55,7 +55,7 @@ func (b *logRecorder) find(substrings ...string) []string {
 	})
 }
 
-// configure makes nodes write into the book.
+// configure directs a node's log to the recorder.
 func (b *logRecorder) configure(_ int, config *cluster.Config) {
 	config.Logger = slog.New(recordingHandler{b, config.Advertise})
 }
@@ -67,7 +67,7 @@ func isolateFollower(c *clustertest.Cluster) (leader, hung, other int) {
 	return leader, followers[0], followers[1]
 }
 
-// wantNoExit fails the test when a node ended its process.
+// wantNoExit fails the test if the node has exited.
 func wantNoExit(t *testing.T, c *clustertest.Cluster, node int) {
 	t.Helper()
 	select {
@@ -77,7 +77,7 @@ func wantNoExit(t *testing.T, c *clustertest.Cluster, node int) {
 	}
 }
 
-// Surroundings 3: leadership goes to a voter that answers, and one that hangs costs nothing.
+// Leadership is transferred to a voter that responds. A hung voter does not disrupt the transfer.
 func TestHandOver_skipsHungVoter(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitReady()
@@ -93,7 +93,7 @@ func TestHandOver_skipsHungVoter(t *testing.T) {
 	wantNoExit(t, c, leader)
 }
 
-// Surroundings 3: a voter that hangs just when it is to take over stops writes for a moment, and ends no process.
+// A voter that hangs just as it should take over blocks writes briefly, but causes no node to exit.
 func TestHandOver_recoversIfSuccessorHangs(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitReady()
@@ -109,7 +109,7 @@ func TestHandOver_recoversIfSuccessorHangs(t *testing.T) {
 	wantNoExit(t, c, leader)
 }
 
-// Surroundings 19: the operator says who is to lead.
+// The operator can choose the next leader.
 func TestHandOver_transfersToNamedNode(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitReady()
@@ -127,7 +127,7 @@ func TestHandOver_transfersToNamedNode(t *testing.T) {
 	}
 }
 
-// Surroundings 5: nodes find each other when their addresses have changed, and the configuration follows.
+// Nodes find each other after their addresses have changed, and the Raft configuration is updated.
 func TestMembership_survivesAddressChanges(t *testing.T) {
 	for name, test := range map[string]struct {
 		nodes int
@@ -179,7 +179,8 @@ func TestMembership_survivesAddressChanges(t *testing.T) {
 	}
 }
 
-// Surroundings 8: a node that joins reads in the log of times when it was no member. Nobody may tell it that it was removed.
+// A joining node replays configurations from before it was a member. It must not conclude from them that it was
+// removed.
 func TestMembership_joiningNodeIsNotReportedAsRemoved(t *testing.T) {
 	var lines logRecorder
 	c := clustertest.New(t, 1, clustertest.Options{Founders: 1, Configure: lines.configure})
@@ -199,7 +200,7 @@ func TestMembership_joiningNodeIsNotReportedAsRemoved(t *testing.T) {
 	if found := lines.find("removed from the region"); len(found) > 0 {
 		t.Errorf("a node that joins was told to delete its data: %q", found)
 	}
-	// One that really was removed stays aside, also after a restart.
+	// A node that really was removed does not rejoin, even after a restart.
 	clustertest.Eventually(t, "the last one has a vote", func() bool {
 		return !slices.ContainsFunc(c.Node(3).Members(), func(m directory.Member) bool { return !m.Voter })
 	}, nil)
@@ -216,7 +217,7 @@ func TestMembership_joiningNodeIsNotReportedAsRemoved(t *testing.T) {
 	}
 }
 
-// Surroundings 15: a member that is gone gets one line, and one when it is back.
+// The leader logs one line when a node becomes unreachable, and one when it is reachable again.
 func TestLiveness_logsEachChangeOnce(t *testing.T) {
 	var lines logRecorder
 	c := clustertest.New(t, 3, clustertest.Options{Configure: lines.configure})
@@ -228,20 +229,21 @@ func TestLiveness_logsEachChangeOnce(t *testing.T) {
 	before := len(lines.find())
 	c.Kill(down)
 	clustertest.Eventually(t, "the log says that a member is gone", func() bool { return len(lines.find("does not answer")) > 0 }, nil)
-	time.Sleep(2 * time.Second) // in which nothing more may be said
+	time.Sleep(2 * time.Second) // Nothing else may be logged during this time.
 	if logged := lines.find()[before:]; len(logged) != 1 || !strings.Contains(logged[0], "member="+c.Name(down)+" since=") {
 		t.Errorf("%d lines about one dead member:\n%s", len(logged), strings.Join(logged, "\n"))
 	}
 	c.Start(down)
 	clustertest.Eventually(t, "the log says that it is back", func() bool { return len(lines.find("answers again", "member="+c.Name(down))) == 1 }, nil)
-	// serve puts the node's own name into every line, so a second "node" would hide it.
+	// The serve command adds the node's own name to every line under the key "node", so a second such key would hide
+	// it.
 	if found := lines.find(" node="); len(found) > 0 {
 		t.Errorf("lines with a second key node: %q", found)
 	}
 	wantNoExit(t, c, leader)
 }
 
-// Surroundings 2: names lead nowhere while the name servers are silent, and still the next leader is found at once.
+// A new leader is found quickly even if DNS lookups hang.
 func TestFailover_worksWhileDNSIsDown(t *testing.T) {
 	var dnsDown atomic.Bool
 	toHostName := func(address string) string { return strings.Replace(address, "127.0.0.1", "peer.test", 1) }
@@ -269,5 +271,5 @@ func TestFailover_worksWhileDNSIsDown(t *testing.T) {
 		t.Errorf("the first write passed %s after the leader's death; a silent name server alone takes 5 s", took)
 	}
 	c.Start(leader)
-	c.WaitReady() // the others call it, for it can look nobody up
+	c.WaitReady() // The restarted node cannot resolve names, so the other nodes have to connect to it.
 }

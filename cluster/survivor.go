@@ -14,14 +14,14 @@ import (
 	"domicile/fsm/state"
 )
 
-// RestoreData founds a region again from the data directory of one of its nodes, when the majority is lost for good: Restore
-// with what that disk holds in place of a backup, and with the same refusals. dir is config's own data directory, which is
-// made over in place, or any other, which stays as it is; config's has to be empty then. The node that wrote dir may have had
-// a vote or not, and must not be running.
+// RestoreData recovers a region from the data directory of one of its nodes after a majority is permanently lost. It
+// works like Restore and performs the same checks, but reads dir instead of a backup. If dir is config's own data
+// directory, it is converted in place. Otherwise dir is left unchanged, and config's directory must be empty. The node
+// that wrote dir can be a voter or a non-voter, and must not be running.
 //
-// Everything in its log counts, also what no majority may have had: it cannot be told apart from what was acknowledged. agree
-// is shown what there is before anything is written, and its error ends the restore. An interrupted restore leaves a
-// directory that no node starts on, and is repeated.
+// All entries in the log are applied, including uncommitted ones, because they cannot be distinguished from
+// acknowledged writes. confirm is called with a summary of the data before anything is written, and aborts the restore
+// by returning an error. If a restore is interrupted, no node starts on the directory until the restore is repeated.
 func RestoreData(ctx context.Context, config Config, dir string, confirm func(storage.BackupSummary) error) (storage.BackupSummary, error) {
 	summary, err := restoreData(ctx, config, dir, confirm)
 	if err != nil {
@@ -78,7 +78,8 @@ func restoreData(ctx context.Context, config Config, dir string, confirm func(st
 	return summary, nodeFile.Write(dir)
 }
 
-// wrapOnlyCopyWarning keeps an operator from the advice that errors have for a node whose region lives: to empty its directory.
+// wrapOnlyCopyWarning adds a warning not to empty dir. Storage errors may advise emptying the directory, which is safe
+// only while other nodes still have the data.
 func wrapOnlyCopyWarning(dir string, err error) error {
 	return fmt.Errorf("%s may be the only copy of the region's data, do not empty it: %w", dir, err)
 }
@@ -92,7 +93,7 @@ func sameFile(a, b string) bool {
 	return err == nil && os.SameFile(first, second)
 }
 
-// replay returns the ledger as this disk has it: the newest snapshot, and every entry after it.
+// replay rebuilds the ledger from the latest snapshot on disk and all log entries after it.
 func replay(disk *storage.Storage, config Config) (*state.View, error) {
 	identity := config.Credentials.Identity()
 	var halted error

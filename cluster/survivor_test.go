@@ -17,7 +17,7 @@ import (
 
 func confirmRestore(storage.BackupSummary) error { return nil }
 
-// recoverRegion restores a node from a directory, starts it, and lets the others join it with empty directories.
+// recoverRegion restores a node from dir and starts it. The other nodes then join it with empty directories.
 func recoverRegion(t *testing.T, c *clustertest.Cluster, founder int, dir string, organizations int) {
 	t.Helper()
 	summary, err := cluster.RestoreData(t.Context(), c.Config(founder), dir, confirmRestore)
@@ -49,10 +49,11 @@ func recoverRegion(t *testing.T, c *clustertest.Cluster, founder int, dir string
 	c.WaitSameDigests()
 }
 
-// What a survivor has in its log counts, though no majority had it: it looks like what was acknowledged.
+// Uncommitted entries in the surviving node's log are restored too, because they cannot be distinguished from
+// acknowledged writes.
 func TestRestoreData_includesUncommittedEntries(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
-	c.WaitIdle() // or an entry of the leader's own may be the tail, and hold back the write
+	c.WaitIdle() // Otherwise one of the leader's own entries may still be in flight and block the write.
 	for i := range 10 {
 		propose(t, c.Node(i%3), clustertest.CreateOrganization(i))
 	}
@@ -66,7 +67,7 @@ func TestRestoreData_includesUncommittedEntries(t *testing.T) {
 		t.Error("a leader without a majority acknowledged a write")
 	}
 	c.Kill(leader)
-	c.Start(leader) // a second tail, of elections that nobody answers
+	c.Start(leader) // The restarted node starts elections that cannot succeed.
 	c.Kill(leader)
 	recoverRegion(t, c, leader, c.DataDir(leader), 11)
 	if !hasOrganization(t, c.Node((leader+1)%3), 9) {
@@ -74,7 +75,7 @@ func TestRestoreData_includesUncommittedEntries(t *testing.T) {
 	}
 }
 
-// A member without a vote is as good a survivor, and its disk may be given to another node, which leaves it as it is.
+// A non-voter's disk can also be restored from, even on another node. The source directory is not modified.
 func TestRestoreData_acceptsDiskOfAnotherNonvoter(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{Founders: 3, Configure: func(_ int, config *cluster.Config) {
 		config.Timing.Promote = time.Hour
@@ -116,7 +117,7 @@ func TestRestoreData_rejectsUnsafeOrInvalidInput(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitReady()
 	propose(t, c.Node(0), clustertest.CreateOrganization(1))
-	c.WaitSameDigests() // the survivor has it
+	c.WaitSameDigests() // Wait until the surviving node has the write.
 	dir := c.DataDir(0)
 	wantError := func(config cluster.Config, dir, want string) {
 		t.Helper()
@@ -124,13 +125,13 @@ func TestRestoreData_rejectsUnsafeOrInvalidInput(t *testing.T) {
 			t.Errorf("answered %v, want %q", err, want)
 		}
 	}
-	wantError(c.Config(0), dir, "address already in use") // the node itself runs
+	wantError(c.Config(0), dir, "address already in use") // The node is still running.
 	c.Kill(0)
 	wantError(c.Config(0), dir, "runs and holds data of this region")
 	c.Kill(1)
 	config := c.Config(1)
 	config.DataDir, config.Seeds = filepath.Join(t.TempDir(), "data"), nil
-	wantError(config, c.DataDir(2), "is in use by another process") // a node that runs under other addresses
+	wantError(config, c.DataDir(2), "is in use by another process") // The directory belongs to a node that is running at another address.
 	killAll(c)
 	wantError(c.Config(0), t.TempDir(), "no data directory of a node")
 	wantError(c.Config(0), filepath.Join(dir, "nowhere"), "no data directory of a node")
@@ -148,7 +149,7 @@ func TestRestoreData_rejectsUnsafeOrInvalidInput(t *testing.T) {
 	if _, err := cluster.RestoreData(t.Context(), c.Config(0), dir, func(storage.BackupSummary) error { return errDeclined }); !errors.Is(err, errDeclined) {
 		t.Errorf("answered %v", err)
 	}
-	for i := range 3 { // nothing was changed: the region starts as it was
+	for i := range 3 { // Nothing was modified, so the region starts as before.
 		c.Start(i)
 	}
 	c.WaitReady()
@@ -157,14 +158,15 @@ func TestRestoreData_rejectsUnsafeOrInvalidInput(t *testing.T) {
 	}
 }
 
-// No node starts on what an interrupted restore leaves, whichever its last step was, and repeating it finishes it.
+// No node starts on the directory of an interrupted restore, whichever step it reached. Repeating the restore completes
+// it.
 func TestRestoreData_canBeRepeatedAfterInterruption(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitReady()
 	for i := range 5 {
 		propose(t, c.Node(i%3), clustertest.CreateOrganization(i))
 	}
-	c.WaitSameDigests() // the survivor has them all
+	c.WaitSameDigests() // Wait until the surviving node has all writes.
 	killAll(c)
 	dir := c.DataDir(0)
 	suspend := func() {
@@ -176,10 +178,10 @@ func TestRestoreData_canBeRepeatedAfterInterruption(t *testing.T) {
 			t.Errorf("start: %v", err)
 		}
 	}
-	suspend() // before the first thing was written
+	suspend() // interrupted before the first write
 	if _, err := cluster.RestoreData(t.Context(), c.Config(0), dir, confirmRestore); err != nil {
 		t.Fatal(err)
 	}
-	suspend() // before the last
+	suspend() // interrupted before the last write
 	recoverRegion(t, c, 0, dir, 5)
 }

@@ -14,8 +14,9 @@ import (
 	"domicile/internal/pause"
 )
 
-// awaitRevocation returns once no member can act on what a command took away: it has applied the command with this seq, or it refuses
-// local views by itself, because Timing.Cutoff has passed since anybody confirmed its state.
+// awaitRevocation waits until no node can grant the access that the command with the given seq revoked. That is the
+// case when each node has either applied the command, or rejects local views because its state has not been confirmed
+// for Timing.Cutoff.
 func (n *Node) awaitRevocation(ctx context.Context, seq uint64) {
 	ctx, span := n.config.Tracer.Start(ctx, "cluster.taken", trace.WithSpanKind(trace.SpanKindInternal))
 	defer span.End()
@@ -27,11 +28,12 @@ func (n *Node) awaitRevocation(ctx context.Context, seq uint64) {
 			wg.Go(func() { n.awaitMember(ctx, peer.ParseAddress(server.Address), seq) })
 		}
 	}
-	_ = n.fsm.WaitSeq(ctx, seq) // else this node was cut off, too
+	_ = n.fsm.WaitSeq(ctx, seq) // After a timeout, this node is cut off too, and rejects local views.
 	wg.Wait()
 }
 
-// appliedWait is when a member that has not answered may be one that the leader has long lost.
+// appliedWait is how long to wait for a node to apply a command before checking whether the leader lost contact with it
+// long ago.
 const appliedWait = 50 * time.Millisecond
 
 func (n *Node) awaitMember(ctx context.Context, member peer.Address, seq uint64) {
@@ -46,8 +48,8 @@ func (n *Node) awaitMember(ctx context.Context, member peer.Address, seq uint64)
 	}
 }
 
-// hasApplied asks a member for word that it has applied a command, unless it has said so already. One question at a time answers all who
-// wait.
+// hasApplied reports whether a node has applied the command with the given seq. It calls the node unless an earlier
+// response already confirms this. Only one call per node is in flight, and concurrent waiters share its result.
 func (n *Node) hasApplied(ctx context.Context, member peer.Address, seq uint64) bool {
 	ctx, cancel := context.WithTimeout(ctx, 2*appliedWait)
 	defer cancel()
@@ -71,20 +73,21 @@ func (n *Node) hasApplied(ctx context.Context, member peer.Address, seq uint64) 
 	if err != nil {
 		return false
 	}
-	_ = resp.Uint() // how far its log reaches
+	_ = resp.Uint() // Skip the last log index.
 	known.advance(resp.Uint())
 	return resp.Err() == nil && known.seq.Load() >= seq
 }
 
-// appliedTracker remembers how far the other members were when they last said so.
+// appliedTracker records the last applied seq that each other node has reported.
 type appliedTracker struct {
 	mu      sync.Mutex
 	members map[raft.ServerID]*appliedSeq
 }
 
-// appliedSeq is what one member said: the seq that it had applied. The leader says it with every result.
+// appliedSeq is the highest seq that one node is known to have applied. Every result from the leader also updates the
+// leader's value.
 type appliedSeq struct {
-	calling chan struct{} // full while somebody asks
+	calling chan struct{} // full while a call is in flight
 	seq     atomic.Uint64
 }
 
@@ -105,7 +108,7 @@ func (a *appliedTracker) forMember(member raft.ServerID) *appliedSeq {
 	return a.members[member]
 }
 
-// fetchConfirmationAge asks the leader how long ago it last confirmed a member's state; 0 if unknown.
+// fetchConfirmationAge asks the leader how long ago it last confirmed a node's state. It returns 0 if that is unknown.
 func (n *Node) fetchConfirmationAge(ctx context.Context, member raft.ServerID) time.Duration {
 	leader := n.leadership.current.Load()
 	if leader.self {
@@ -138,7 +141,7 @@ func (s *session) handleConfirmationAge(_ context.Context, r *wire.Reader, w *wi
 	return nil
 }
 
-// confirmations remember when this node, leading in a term, last confirmed the state of each other member.
+// confirmations records when this node, as the leader of a term, last confirmed the state of each other node.
 type confirmations struct {
 	mu   sync.Mutex
 	term uint64
@@ -151,11 +154,11 @@ func (c *confirmations) record(term uint64, member raft.ServerID) {
 	c.forTerm(term)[member] = time.Now()
 }
 
-// age returns how long ago a member was confirmed. One that was not, in this term, may have been by an earlier leader up to
-// the first question.
+// age returns the time since a node was last confirmed. A node without a confirmation in this term may have been
+// confirmed by an earlier leader, so its age is counted from the first call.
 func (c *confirmations) age(term uint64, member raft.ServerID) time.Duration {
 	if term == 0 {
-		return 0 // this node does not lead
+		return 0 // This node is not the leader.
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -168,7 +171,7 @@ func (c *confirmations) age(term uint64, member raft.ServerID) time.Duration {
 	return time.Since(at)
 }
 
-// forTerm forgets what was noted in another term. Call it with mu held.
+// forTerm returns the confirmation times for term, discarding those of any other term. The caller must hold mu.
 func (c *confirmations) forTerm(term uint64) map[raft.ServerID]time.Time {
 	if c.last == nil || c.term != term {
 		c.term, c.last = term, make(map[raft.ServerID]time.Time)
@@ -176,19 +179,19 @@ func (c *confirmations) forTerm(term uint64) map[raft.ServerID]time.Time {
 	return c.last
 }
 
-// signOff makes this node refuse all views from now on, and tells the leader, so that writes that revoke access do not wait for
-// it. Whoever led until now may have to wait for an election first.
+// signOff causes this node to reject all views from now on, and notifies the leader so that revocations do not wait for
+// this node. If this node was the leader until now, it may first have to wait for an election.
 func (n *Node) signOff(ctx context.Context) {
 	n.signedOff.Store(true)
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	local := func(context.Context) error {
 		if n.raft.State() != raft.Leader {
-			return errNotLeader // it has handed over, and not heard yet who leads
+			return errNotLeader // Leadership was transferred, but the new leader is not known yet.
 		}
-		return nil // nobody took over, so there is nobody to tell
+		return nil // This node is still the leader, so there is no other node to notify.
 	}
-	_, _ = n.runOnLeader(ctx, local, callSignOff, nil) // else the others wait until it must have noticed by itself
+	_, _ = n.runOnLeader(ctx, local, callSignOff, nil) // On error, revocations wait for Timing.Cutoff instead.
 }
 
 func (s *session) handleSignOff(_ context.Context, r *wire.Reader, _ *wire.Writer) error {
@@ -199,19 +202,19 @@ func (s *session) handleSignOff(_ context.Context, r *wire.Reader, _ *wire.Write
 	if term == 0 {
 		return errNotLeader
 	}
-	s.signedOff.Store(true) // what it asked before may be answered after this
+	s.signedOff.Store(true) // Earlier read index requests may complete after this call.
 	s.node.confirmed.invalidate(term, s.peer.From.ID)
 	return nil
 }
 
-// recordConfirmation notes that the peer learns now what is committed.
+// recordConfirmation records that the peer is receiving a read index now, unless the peer has signed off.
 func (s *session) recordConfirmation(term uint64) {
 	if !s.signedOff.Load() {
 		s.node.confirmed.record(term, s.peer.From.ID)
 	}
 }
 
-// invalidate notes that a member acts on nothing that was ever confirmed to it.
+// invalidate records that a node no longer relies on any earlier confirmation.
 func (c *confirmations) invalidate(term uint64, member raft.ServerID) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

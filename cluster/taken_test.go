@@ -23,7 +23,7 @@ func revokeTokenCommand(organization directory.OrganizationID, n int) command.Co
 	return command.Command{Organization: organization, Payload: &command.RevokeToken{ID: directory.TokenID(fmt.Sprintf("token-%d", n))}}
 }
 
-// acceptsToken reports whether a node would let the bearer of a token in: it judges by its local view.
+// acceptsToken reports whether a node would accept the token, based on its local view.
 func acceptsToken(t *testing.T, node *cluster.Node, organization directory.OrganizationID, n int) bool {
 	t.Helper()
 	view, err := node.View(t.Context(), state.Local())
@@ -38,7 +38,7 @@ func acceptsToken(t *testing.T, node *cluster.Node, organization directory.Organ
 	return ok
 }
 
-// Somebody who was told that a token is revoked finds it refused on every node at once, on whichever node it was said.
+// Once a revocation is acknowledged, every node rejects the token, no matter which node handled the request.
 func TestPropose_revocationIsEffectiveOnAllNodes(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitReady()
@@ -55,8 +55,8 @@ func TestPropose_revocationIsEffectiveOnAllNodes(t *testing.T) {
 	}
 }
 
-// A member that is cut off holds the answer up until it refuses by itself, and then no more. What takes nothing away waits for
-// nobody.
+// A partitioned node delays revocations only until it rejects local views on its own. Writes that revoke nothing are
+// not delayed.
 func TestPropose_revocationWaitsForTheCutoff(t *testing.T) {
 	const cutoff = 1500 * time.Millisecond
 	c := clustertest.New(t, 3, clustertest.Options{Configure: func(_ int, config *cluster.Config) { config.Timing.Cutoff = cutoff }})
@@ -91,7 +91,7 @@ func TestPropose_revocationWaitsForTheCutoff(t *testing.T) {
 	if first > 2*cutoff {
 		t.Errorf("the answer took %s, longer than the member's cut-off", first)
 	}
-	timePropose(revokeTokenCommand(organization.Organization, 1)) // the leader may be new, and learn only now that nobody has confirmed the member
+	timePropose(revokeTokenCommand(organization.Organization, 1)) // A new leader may start measuring the node's confirmation age only now.
 	time.Sleep(cutoff)
 	propose(t, c.Node(via), createTokenCommand(organization.Organization, 2))
 	if d := timePropose(revokeTokenCommand(organization.Organization, 2)); d > cutoff/2 {

@@ -15,7 +15,7 @@ import (
 	"domicile/internal/telemetry"
 )
 
-// One write is one trace, from the node that received it to the leader's log.
+// A forwarded write produces a single trace, from the node that received it to the leader's log.
 func TestTrace_propagatesToLeader(t *testing.T) {
 	dir := t.TempDir()
 	tracings := map[int]*telemetry.Tracing{}
@@ -40,12 +40,12 @@ func TestTrace_propagatesToLeader(t *testing.T) {
 	if len(received) != 1 {
 		t.Fatalf("the receiving node has %d traces", len(received))
 	}
-	if leaderTraces := readTraceIDs(t, path(leader), "cluster.commit"); !slices.Contains(leaderTraces, received[0]) { // the leader writes for itself too
+	if leaderTraces := readTraceIDs(t, path(leader), "cluster.commit"); !slices.Contains(leaderTraces, received[0]) { // The leader also proposes its own commands.
 		t.Errorf("the leader's spans are of traces %v, the receiving node's of %s", leaderTraces, received[0])
 	}
 }
 
-// readTraceIDs returns the traces of the spans of a name.
+// readTraceIDs returns the trace IDs of all spans with the given name in the file at path.
 func readTraceIDs(t *testing.T, path, name string) []string {
 	t.Helper()
 	content, err := os.ReadFile(path)

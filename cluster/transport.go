@@ -11,24 +11,24 @@ import (
 	"domicile/cluster/raftfix"
 )
 
-// transportTimeout limits every request of raft except a snapshot.
+// transportTimeout is the timeout for all Raft RPCs except snapshot transfers.
 const transportTimeout = 10 * time.Second
 
-// transport carries raft's requests. It adds this package's optimizations to the workarounds of raftfix.
+// transport is the Raft transport. It adds this package's optimizations to the workarounds in raftfix.
 type transport struct {
 	*raftfix.Transport
 	idle           *idleSuppressor
 	sender         *earlySender
 	contacts       contacts
 	node           *Node
-	heartbeatDelay time.Duration // between a follower's last answer and the next heartbeat
+	heartbeatDelay time.Duration // minimum time between a follower's last response and the next heartbeat
 }
 
 func newTransport(n *Node) *transport {
 	var network raftfix.Network = raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		Stream:          n.link.StreamLayer(),
 		MaxPool:         raftfix.MaxPool,
-		MaxRPCsInFlight: 1, // no pipeline: it can deadlock (raft issues 611, 612)
+		MaxRPCsInFlight: 1, // Pipelining can deadlock (hashicorp/raft issues 611 and 612).
 		Timeout:         transportTimeout,
 		Logger:          newRaftLogger(n.logger),
 	})
@@ -50,7 +50,7 @@ func newTransport(n *Node) *transport {
 
 // AppendEntries implements raft.Transport.
 func (t *transport) AppendEntries(id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
-	if isHeartbeat(args) { // raft sends up to ten in each timeout, and they are most of what an idle region costs
+	if isHeartbeat(args) { // Raft sends up to ten heartbeats per timeout, which is most of the cost of an idle region.
 		time.Sleep(time.Until(t.contacts.last(id).Add(t.heartbeatDelay)))
 	}
 	if err := t.node.withholdEntries(id, to, args); err != nil {
@@ -79,7 +79,7 @@ func (t *transport) InstallSnapshot(
 	return t.Transport.InstallSnapshot(id, to, args, resp, data)
 }
 
-// contacts remembers when each member last answered this node's raft.
+// contacts records when each node last responded to a Raft request from this node.
 type contacts struct {
 	mu sync.Mutex
 	at map[raft.ServerID]time.Time // guarded by mu
@@ -94,14 +94,14 @@ func (c *contacts) record(id raft.ServerID) {
 	c.at[id] = time.Now()
 }
 
-// last returns when a member last answered, the zero time for never.
+// last returns when a node last responded, or the zero time if it never has.
 func (c *contacts) last(id raft.ServerID) time.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.at[id]
 }
 
-// prune forgets all but these.
+// prune deletes the records of all nodes that are not in servers.
 func (c *contacts) prune(servers []raft.Server) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -10,16 +10,17 @@ import (
 	"domicile/fsm/wire"
 )
 
-// callStatus is the first byte of every answer: whether the call was carried out, and if not, what the caller can do.
+// callStatus is the first byte of every response. It indicates whether the call was executed and, if not, whether the
+// caller may retry.
 type callStatus byte
 
 const (
-	statusOK       callStatus = 0 // the call's own answer follows
-	statusRetry    callStatus = 1 // certainly not; try again once leadership has settled
-	statusBusy     callStatus = 2 // certainly not; give up now and come back later
-	statusFailed   callStatus = 3 // an error that trying again does not mend
-	statusUnknown  callStatus = 4 // perhaps; try again once leadership has settled
-	statusRejected callStatus = 5 // a refusal whose kind and words are for the caller
+	statusOK       callStatus = 0 // the response body follows
+	statusRetry    callStatus = 1 // not executed; retry once there is a leader
+	statusBusy     callStatus = 2 // not executed; fail now, and let the client retry later
+	statusFailed   callStatus = 3 // failed; a retry will not help
+	statusUnknown  callStatus = 4 // possibly executed; retry once there is a leader
+	statusRejected callStatus = 5 // rejected; the error kind and message follow
 )
 
 func statusForError(err error) callStatus {
@@ -49,7 +50,8 @@ func encodeFailure(err error) []byte {
 	return w.Bytes()
 }
 
-// decodeResponse returns the call's own answer, or the peer's error as one of ours.
+// decodeResponse returns a reader for the body of a successful response, or converts the peer's failure to a local
+// error.
 func decodeResponse(body []byte) (*wire.Reader, error) {
 	if len(body) == 0 {
 		return nil, fmt.Errorf("%w: empty answer", wire.ErrMalformed)
@@ -65,14 +67,14 @@ func decodeResponse(body []byte) (*wire.Reader, error) {
 	case statusBusy:
 		return nil, directory.Unavailable(jitteredRetryAfter(), nil, "%s", r.Text())
 	case statusRejected:
-		kind := directory.Kind(r.Uint()) //nolint:gosec // a small number
+		kind := directory.Kind(r.Uint())
 		return nil, directory.Errorf(kind, "", "%s", r.Text())
 	default:
 		return nil, errors.New(r.Text())
 	}
 }
 
-// peerError is an error of ours that a peer met.
+// peerError is an error that a peer returned. It wraps the corresponding sentinel error of this package.
 type peerError struct {
 	text string
 	kind error
@@ -81,12 +83,12 @@ type peerError struct {
 func (e peerError) Error() string { return "peer: " + e.text }
 func (e peerError) Unwrap() error { return e.kind }
 
-// unavailableError is what a caller of this package gets when the node could not serve it in time.
+// unavailableError returns the KindUnavailable error that callers get when the node cannot serve a request in time.
 func unavailableError(cause error, format string, args ...any) *directory.Error {
 	return directory.Unavailable(jitteredRetryAfter(), cause, format, args...)
 }
 
-// jitteredRetryAfter spreads the return of the refused over 1 to 3 seconds.
+// jitteredRetryAfter returns a delay between 1 and 3 seconds, so that rejected clients do not all retry at once.
 func jitteredRetryAfter() time.Duration {
 	return time.Second + time.Duration(time.Now().UnixNano()%int64(2*time.Second))
 }

@@ -17,20 +17,21 @@ import (
 	"domicile/internal/pause"
 )
 
-// The crash watch replaces a killed leader within milliseconds instead of after an election timeout. Every follower keeps
-// a connection to the leader open on which nothing is sent. The kernel of a killed process resets it; when a redial is
-// then refused, and another voter finds the same, the follower sends itself TimeoutNow, which makes it stand for election
-// at once. Whether it is elected is still for raft's vote rules to decide, so this can cost an election, never safety. A
-// power loss, a partition or a pause resets nothing: there the timers rule.
+// The crash watch replaces a killed leader within milliseconds instead of after an election timeout. Every follower
+// keeps an idle connection to the leader. When the leader's process is killed, the kernel resets that connection. If a
+// redial is then refused and another voter observes the same, the follower sends TimeoutNow to itself, which starts an
+// election immediately. Raft's voting rules still decide the outcome, so a false alarm costs an election but never
+// affects safety. A power loss, a partition or a pause does not reset connections, so Raft's normal timeouts apply in
+// those cases.
 
 const (
-	// watchGoodbye is what a leader that leaves in order writes before it closes.
+	// watchGoodbye is the byte that a node writes to its watchers when it shuts down gracefully.
 	watchGoodbye = 'b'
 
-	takeoverInterval      = 25 * time.Millisecond // between two tries
+	takeoverInterval      = 25 * time.Millisecond // time between attempts
 	takeoverAttempts      = 20
-	takeoverYieldAttempts = 4                      // tries that are left to a voter with a better claim
-	probeTimeout          = 150 * time.Millisecond // longest wait for another voter's word
+	takeoverYieldAttempts = 4                      // attempts reserved for a voter that is a better candidate
+	probeTimeout          = 150 * time.Millisecond // timeout for probing the leader or another voter
 )
 
 type crashWatch struct {
@@ -44,15 +45,17 @@ type crashWatch struct {
 	metrics    *metrics
 
 	mu       sync.Mutex
-	watchers map[peer.Conn]struct{} // of this node; guarded by mu
+	watchers map[peer.Conn]struct{} // connections of the nodes that watch this one; guarded by mu
 }
 
-// electionStagger is between the nodes that begin at the same time: a split vote costs an election timeout.
+// electionStagger separates the first elections of nodes that start at the same time, because a split vote costs an
+// election timeout.
 const electionStagger = 50 * time.Millisecond
 
-// startFirstElection asks for votes soon after the start, unless there is a leader: when every node was down there is none, and raft would first wait for its
-// heartbeat. Nodes that have a leader refuse (raft asks before it counts, by pre-vote). raft looks at its timer when that is made shorter, by
-// whatever it is.
+// startFirstElection starts an election shortly after startup unless a leader is known. After all nodes were down there
+// is no leader, but Raft would first wait for a heartbeat timeout. If there is a leader, the other nodes reject the
+// pre-vote, so it is not disrupted. The election is triggered by shortening the heartbeat timeout by 1 ns, because any
+// reduction causes Raft to check its timer.
 func (w *crashWatch) startFirstElection(ctx context.Context) {
 	rank := time.Duration(0)
 	for _, server := range w.raft.GetConfiguration().Configuration().Servers {
@@ -70,7 +73,7 @@ func (w *crashWatch) startFirstElection(ctx context.Context) {
 	}
 }
 
-// serveWatcher is the watched side: it keeps the connection until the other end lets go.
+// serveWatcher keeps a watcher's connection open until the watcher closes it.
 func (w *crashWatch) serveWatcher(from peer.Conn) {
 	w.mu.Lock()
 	w.watchers[from] = struct{}{}
@@ -81,7 +84,7 @@ func (w *crashWatch) serveWatcher(from peer.Conn) {
 	w.mu.Unlock()
 }
 
-// sendGoodbye tells the watchers that this node leaves in order.
+// sendGoodbye notifies the watchers that this node is shutting down gracefully.
 func (w *crashWatch) sendGoodbye() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -91,7 +94,7 @@ func (w *crashWatch) sendGoodbye() {
 	}
 }
 
-// run watches the leader, until ctx ends.
+// run watches the current leader until ctx is done.
 func (w *crashWatch) run(ctx context.Context) {
 	for ctx.Err() == nil {
 		leader := w.leadership.current.Load()
@@ -105,7 +108,7 @@ func (w *crashWatch) run(ctx context.Context) {
 		if w.waitForCrash(ctx, leader) {
 			w.takeOver(ctx, leader)
 		}
-		// Whatever it was, do not redial in a tight loop while raft still names this leader.
+		// Do not redial in a tight loop while Raft still reports the same leader.
 		select {
 		case <-leader.changed:
 		case <-ctx.Done():
@@ -114,12 +117,12 @@ func (w *crashWatch) run(ctx context.Context) {
 	}
 }
 
-// waitForCrash watches one leader. It returns true when the leader's process is gone, false when watching it has ended for any
-// other reason.
+// waitForCrash watches one leader. It returns true if the leader's process has exited, and false if the watch ended for
+// any other reason.
 func (w *crashWatch) waitForCrash(ctx context.Context, leader *leader) bool {
 	conn, err := w.link.Dial(ctx, peer.ProtocolWatch, leader.address)
 	if err != nil {
-		// It may have crashed before it could be watched.
+		// The leader may have crashed before the watch started.
 		return isConnRefused(err) && w.leadership.current.Load() == leader
 	}
 	defer func() { _ = conn.NetConn().Close() }()
@@ -139,7 +142,8 @@ func (w *crashWatch) waitForCrash(ctx context.Context, leader *leader) bool {
 	}
 }
 
-// isProcessDown reports whether an address refuses connections: the machine is up, but the process is not.
+// isProcessDown reports whether an address refuses connections, which means that the machine is up but the process is
+// not.
 func (w *crashWatch) isProcessDown(ctx context.Context, to peer.Address) bool {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
@@ -149,19 +153,20 @@ func (w *crashWatch) isProcessDown(ctx context.Context, to peer.Address) bool {
 			_ = conn.NetConn().Close()
 			return false
 		}
-		// A dying process may lose its listener last: until then the kernel takes a connection and resets it.
+		// An exiting process may close its listener last. Until then, the kernel accepts connections and resets them.
 		if isConnRefused(err) || pause.For(ctx, time.Millisecond) != nil {
 			return isConnRefused(err)
 		}
 	}
 }
 
-// isConnRefused reports whether nothing listens there, which is more than silence.
+// isConnRefused reports whether err shows that no process is listening. A timeout would not prove that.
 func isConnRefused(err error) bool { return errors.Is(err, syscall.ECONNREFUSED) }
 
-// takeOver starts an election if another voter agrees that the leader is gone, and repeats this until there is a leader. A split
-// vote would cost a whole election timeout, because a candidate cannot be made to retry sooner. So only the voter with the best
-// claim becomes a candidate; if it has not for several rounds, the others follow one at a time.
+// takeOver starts an election if another voter confirms that the leader has crashed, and retries until there is a new
+// leader. A split vote would cost a full election timeout, because a candidate cannot retry sooner. Only the best
+// candidate therefore starts an election at first. If that does not succeed within a few attempts, the other voters
+// follow one at a time.
 func (w *crashWatch) takeOver(ctx context.Context, lost *leader) {
 	term := w.raft.CurrentTerm()
 	for attempt := range takeoverAttempts {
@@ -178,10 +183,10 @@ func (w *crashWatch) takeOver(ctx context.Context, lost *leader) {
 		}
 		switch seen := w.raft.CurrentTerm(); {
 		case seen > term:
-			term = seen // somebody else is trying
+			term = seen // Another node has started an election.
 		case poll.ahead == 0, attempt >= takeoverYieldAttempts+poll.rank:
 			w.campaign()
-			term++ // by this node's own candidacy
+			term++ // This node's own election increments the term.
 		}
 		if pause.For(ctx, takeoverInterval) != nil {
 			return
@@ -189,7 +194,7 @@ func (w *crashWatch) takeOver(ctx context.Context, lost *leader) {
 	}
 }
 
-// campaign makes raft's main loop start an election, as the leader would to hand over.
+// campaign starts an election by sending this node the TimeoutNow request of a leadership transfer.
 func (w *crashWatch) campaign() {
 	w.metrics.crashTakeovers.Inc()
 	request := &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{
@@ -202,14 +207,14 @@ func (w *crashWatch) campaign() {
 	}
 }
 
-// crashPoll is what consulting the other voters gave.
+// crashPoll is the result of polling the other voters about a crashed leader.
 type crashPoll struct {
-	confirmed bool // another voter finds the leader gone; alone, this node might be the one that is cut off
-	ahead     int  // voters with a better claim
-	rank      int  // voters with a smaller id
+	confirmed bool // another voter confirms the crash; otherwise this node might be the one that is cut off
+	ahead     int  // number of voters that are better candidates
+	rank      int  // number of voters with a smaller ID
 }
 
-// pollVoters asks the other voters. A node without a vote does not ask.
+// pollVoters polls the other voters about the lost leader. On a non-voter, it returns the zero value.
 func (w *crashWatch) pollVoters(ctx context.Context, lost *leader) crashPoll {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
@@ -245,18 +250,19 @@ func (w *crashWatch) pollVoters(ctx context.Context, lost *leader) crashPoll {
 	return poll
 }
 
-// lastIndex returns the newest entry of this node's log, once raft's main loop has stored what it is at: the lost leader's last
-// entries may just be arriving, and claims must not change while they are compared.
+// lastIndex returns the index of this node's last log entry, after Raft's main loop has stored the entries it is
+// processing. The lost leader's final entries may still be arriving, and the index must not change while the voters
+// compare theirs.
 func (w *crashWatch) lastIndex(ctx context.Context) uint64 {
 	_ = await(ctx, pingRaft(w.raft))
 	return w.raft.LastIndex()
 }
 
-// voterReport is what a voter answers to callLost.
+// voterReport is a voter's response to callLost.
 type voterReport struct {
 	id         raft.ServerID
-	leaderDown bool   // it finds the leader gone
-	last       uint64 // newest entry in its log; 0 when it did not answer
+	leaderDown bool   // the voter also finds the leader's process down
+	last       uint64 // index of the voter's last log entry; 0 if it did not respond
 }
 
 func (c voterReport) isBetterThan(other voterReport) bool {

@@ -10,7 +10,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// changeGrants checks everything before it writes anything. What a person gets by a group stays what it is.
+// changeGrants adds and removes manual grants. It validates the whole command before it writes anything. Access that
+// users get from groups is not affected.
 func changeGrants(tx *txn, o *state.Organization, p *command.ChangeGrants) (command.Result, *directory.Error) {
 	if len(p.Drop)+len(p.Put) > directory.MaxGrantsBatch {
 		return command.Result{}, directory.Errorf(directory.KindTooLarge, "", "at most %d changes at a time", directory.MaxGrantsBatch)
@@ -30,7 +31,7 @@ func changeGrants(tx *txn, o *state.Organization, p *command.ChangeGrants) (comm
 	for _, grant := range drop {
 		changed = tx.removeGrant(o, grant) || changed
 	}
-	tx.endOverrides(o, drop, put) // before something is given, so that it wakes none that has no source any more
+	tx.endOverrides(o, drop, put) // first, so that a new grant cannot reactivate a stale override
 	for _, grant := range put {
 		changed = tx.addGrant(o, grant) || changed
 	}
@@ -42,7 +43,8 @@ func changeGrants(tx *txn, o *state.Organization, p *command.ChangeGrants) (comm
 	return tx.changedResult(tx.now), nil
 }
 
-// auditGrants says what the first person of a change was given or not any more, and how many others there are.
+// auditGrants records the change in the audit log. The row lists up to two grants of the first user, followed by the
+// number of remaining grants.
 func (tx *txn) auditGrants(p *command.ChangeGrants) {
 	const maxListed = 2
 	all := slices.Concat(p.Put, p.Drop)
@@ -82,7 +84,8 @@ func checkGrantLimits(o *state.Organization, put []*directory.Grant) *directory.
 	return nil
 }
 
-// removeGrant takes away what is about the same as a grant, and has its role where it names one; also what stands for groups.
+// removeGrant removes the stored grants that have the same key as grant, whether manual or converted from a group, and
+// reports whether it removed any. If grant names a role, only grants of that role are removed.
 func (tx *txn) removeGrant(o *state.Organization, grant *directory.Grant) bool {
 	removed := false
 	for _, converted := range []bool{false, true} {
@@ -96,7 +99,8 @@ func (tx *txn) removeGrant(o *state.Organization, grant *directory.Grant) bool {
 	return removed
 }
 
-// addGrant gives a person something instead of all that is about the same.
+// addGrant stores grant, replacing any manual or converted grant with the same key, and reports whether anything
+// changed.
 func (tx *txn) addGrant(o *state.Organization, grant *directory.Grant) bool {
 	converted := *grant
 	converted.Converted = true
@@ -120,7 +124,8 @@ func (tx *txn) endOverrides(o *state.Organization, lists ...[]*directory.Grant) 
 	}
 }
 
-// resolveGrants finds whom and what a command means. Those to give must be possible.
+// resolveGrants looks up the users of a command's grants and returns the grant records. If validate is true, it also
+// checks that each grant can be added.
 func (tx *txn) resolveGrants(o *state.Organization, list []command.Grant, validate bool) ([]*directory.Grant, *directory.Error) {
 	grants := make([]*directory.Grant, 0, len(list))
 	for _, g := range list {
@@ -167,8 +172,9 @@ func (tx *txn) validateGrant(o *state.Organization, user *directory.User, grant 
 	return nil
 }
 
-// putAccess changes no facts, so that putting the settings before it back restores everything: an override whose team the person is not in
-// by the new ones has no effect until then, or until the person's memberships change.
+// putAccess replaces the organization's access settings. It leaves memberships and overrides alone, so that restoring
+// the previous settings restores all access. If the new settings remove a user from a team, the user's override for
+// that team is inactive until the settings are restored, and it is deleted when the user's memberships next change.
 func putAccess(tx *txn, o *state.Organization, p *command.PutAccess) (command.Result, *directory.Error) {
 	old := o.Rules().Settings()
 	if p.ExpectVersion != old.Version {
@@ -199,7 +205,7 @@ func putAccess(tx *txn, o *state.Organization, p *command.PutAccess) (command.Re
 	return tx.changedResult(tx.now), nil
 }
 
-// validateMappingTargets refuses mappings to roles and teams that there are not.
+// validateMappingTargets rejects group mappings to roles or teams that do not exist.
 func (tx *txn) validateMappingTargets(o *state.Organization, s *directory.AccessSettings) *directory.Error {
 	for _, mapping := range slices.Concat(s.Auto.Roles, s.Manual.Roles) {
 		if refusal := tx.checkRoleExists("roles", mapping.Role); refusal != nil {
@@ -214,8 +220,9 @@ func (tx *txn) validateMappingTargets(o *state.Organization, s *directory.Access
 	return nil
 }
 
-// convertGroupAccess turns what the groups of a provisioned person give into grants, because the provider will not speak for them any more. They stand
-// beside what the person was given by hand. No bound stops them: all this was there before.
+// convertGroupAccess turns the access that a provisioned user gets from groups into grants, because the identity
+// provider will no longer manage the user. These converted grants are stored separately from the user's manual grants.
+// No limit applies, because the user already had this access.
 func (tx *txn) convertGroupAccess(o *state.Organization, user *directory.User) {
 	for _, grant := range tx.grantsFromGroups(o, user) {
 		if old, ok := o.Grant(grant); ok && old.Role.Rank() >= grant.Role.Rank() {
@@ -228,7 +235,8 @@ func (tx *txn) convertGroupAccess(o *state.Organization, user *directory.User) {
 	}
 }
 
-// dropConvertedGrants ends what handOver gave a person, where groups give it again.
+// dropConvertedGrants removes the grants that convertGroupAccess created for a user, if the user's groups provide that
+// access again.
 func (tx *txn) dropConvertedGrants(o *state.Organization, user *directory.User) {
 	for _, grant := range tx.grantsFromGroups(o, user) {
 		if old, ok := o.Grant(grant); ok {
@@ -237,7 +245,8 @@ func (tx *txn) dropConvertedGrants(o *state.Organization, user *directory.User) 
 	}
 }
 
-// grantsFromGroups returns, as grants, what groups give somebody while the provider speaks for them, active or not.
+// grantsFromGroups returns, as converted grants, the access that a user's groups would provide if the user were active
+// and managed by the identity provider.
 func (tx *txn) grantsFromGroups(o *state.Organization, user *directory.User) (grants []*directory.Grant) {
 	provisioned := *user
 	provisioned.Source, provisioned.Active = directory.SourceSCIM, true
@@ -260,7 +269,8 @@ func (tx *txn) grantsFromGroups(o *state.Organization, user *directory.User) (gr
 	return grants
 }
 
-// migrateConvertedUsers does for people who were taken from the identity provider before the fourth level what convertUsers does since.
+// migrateConvertedUsers runs when the ledger reaches level 4. It gives users who were converted to manual management
+// before that level the grants that convertUsers creates from level 4 on.
 func (tx *txn) migrateConvertedUsers() {
 	for _, found := range slices.Collect(tx.state.Organizations()) {
 		o, _ := tx.state.Write(found.Record().ID)
@@ -278,7 +288,8 @@ func (tx *txn) migrateConvertedUsers() {
 	}
 }
 
-// convertDeletedUserAccess gives a deleted person what their groups would give them if they were restored now.
+// convertDeletedUserAccess gives a deleted user, as grants, the access that their groups would provide if the user were
+// restored now.
 func (tx *txn) convertDeletedUserAccess(o *state.Organization, deleted *directory.DeletedUser) {
 	for _, group := range deleted.Groups {
 		o.AddMember(group, deleted.User.Number, 0)

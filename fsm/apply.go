@@ -11,11 +11,12 @@ import (
 	"domicile/fsm/wire"
 )
 
-// maxDeadline bounds how far ahead of the leader's stamp a command's deadline may lie, and with it for how long results
-// are remembered: one minute.
+// maxDeadline (one minute) is how far a command's deadline may be ahead of the leader's timestamp. It therefore also
+// limits how long results are remembered.
 const maxDeadline = directory.Time(60_000_000)
 
-// txn is one command being applied, tx for short: the state, the command's header and what every rule needs.
+// A txn is the context in which one command is applied. It holds the state, the command's header, and what the handler
+// collects for the logs.
 type txn struct {
 	state          *state.State
 	id             command.RequestID
@@ -23,18 +24,18 @@ type txn struct {
 	now            directory.Time
 	organizationID directory.OrganizationID
 	actor          string
-	request        string // of the identity provider's, if it is one
+	request        string // ID of the identity provider's request, if any
 	importing      bool   // the command is a step of an import
 
-	subject       syncSubject         // for the sync log
-	logged        uint32              // rows of the sync log so far
-	auditRow      *directory.AuditRow // what the audit log tells of it; nil: nothing
-	auditInRegion bool                // and the region's too, with the cluster that it names
+	subject       syncSubject         // resource to name in the sync log
+	logged        uint32              // number of sync log rows written so far
+	auditRow      *directory.AuditRow // pending audit row; nil if the command is not audited
+	auditInRegion bool                // also write auditRow, with its details, to the region's log
 
-	cause directory.LossStep // why people lose something, where the rule knows more than its kind
-	lost  []directory.Number // who lost a place in a group, or the account
+	cause directory.LossStep // why users lose access, if the command's kind alone does not tell
+	lost  []directory.Number // users whose lost membership or account is already recorded
 
-	signInUser *directory.User // whose invitation, credentials or linked account the command changes
+	signInUser *directory.User // user whose invitation, credentials or linked account the command changes
 }
 
 func newTxn(s *state.State, c *command.Command) *txn {
@@ -45,11 +46,11 @@ func newTxn(s *state.State, c *command.Command) *txn {
 	return tx
 }
 
-// applyFunc checks the rules of one kind and, if they hold, writes. It writes nothing when it returns a refusal. It fills
-// Version, Changed, Created and Modified of the result.
+// An applyFunc is the handler for one kind of command. It validates the command and then applies it. If it returns a
+// refusal, it must not have written anything. It sets the Version, Changed, Created and Modified fields of the result.
 type applyFunc func(tx *txn, p command.Payload) (command.Result, *directory.Error)
 
-// handlers has one row per kind.
+// handlers maps each command kind to its handler.
 var handlers = map[command.Kind]applyFunc{
 	command.KindRaiseLevel:              handler(raiseLevel),
 	command.KindCreateOrganization:      handler(createOrganization),
@@ -149,12 +150,13 @@ var handlers = map[command.Kind]applyFunc{
 	command.KindPutLink:     orgHandler(putLink),
 }
 
-// handler makes an applyFunc of a function over one concrete payload.
+// handler adapts a function that takes a concrete payload type to an applyFunc.
 func handler[P command.Payload](apply func(*txn, P) (command.Result, *directory.Error)) applyFunc {
 	return func(tx *txn, p command.Payload) (command.Result, *directory.Error) { return apply(tx, p.(P)) }
 }
 
-// orgHandler is on for what is done in the command's organization, which must be there.
+// orgHandler is like handler, but also passes the command's organization to apply. It rejects the command if the
+// organization does not exist.
 func orgHandler[P command.Payload](apply func(*txn, *state.Organization, P) (command.Result, *directory.Error)) applyFunc {
 	return func(tx *txn, p command.Payload) (command.Result, *directory.Error) {
 		o, refusal := tx.organization()
@@ -165,7 +167,8 @@ func orgHandler[P command.Payload](apply func(*txn, *state.Organization, P) (com
 	}
 }
 
-// applyCommand applies one command at most once. The error stops the node; refusals are in the result.
+// applyCommand applies a command at most once; a retry gets the remembered result. A non-nil error halts the node.
+// Refusals are returned in the result instead.
 func (f *FSM) applyCommand(c *command.Command) (command.Result, error) {
 	if row, ok := f.state.RememberedResult(c.RequestID); ok {
 		r := wire.NewReader(row.Result)
@@ -195,7 +198,8 @@ func (tx *txn) checkDeadline(deadline directory.Time) *directory.Error {
 	return nil
 }
 
-// apply applies a command by the rule of its kind, and writes its note to the sync log unless it is refused.
+// apply runs the handler for a command, and then updates the audit log, the event feed and the recorded losses. Unless
+// the command is rejected, it also writes the command's note to the sync log.
 func (tx *txn) apply(c *command.Command) (command.Result, *directory.Error) {
 	apply, ok := handlers[c.Payload.Kind()]
 	if !ok {
@@ -232,12 +236,13 @@ func (tx *txn) organization() (*state.Organization, *directory.Error) {
 	return o, nil
 }
 
-// changedResult is the result of a write to a resource that was created at some time.
+// changedResult returns the result of a command that modified a resource with the given creation time.
 func (tx *txn) changedResult(created directory.Time) command.Result {
 	return command.Result{Version: tx.seq, Changed: true, Created: created, Modified: tx.now}
 }
 
-// checkVersion refuses an expected version that is not the present one.
+// checkVersion rejects an expected version that differs from the current one. An expected version of 0 matches any
+// version.
 func checkVersion(expected, current uint64) *directory.Error {
 	if expected == 0 || expected == current {
 		return nil
@@ -245,8 +250,9 @@ func checkVersion(expected, current uint64) *directory.Error {
 	return directory.Errorf(directory.KindStale, "", "the resource is at version %d, not %d", current, expected)
 }
 
-// checkUpsertVersion is stale for what may be put while it is not there yet: who saw nothing must not undo what another has put since.
-// Before the third level the later one won.
+// checkUpsertVersion is like checkVersion for a resource that may not exist yet. An expected version of 0 means that
+// the caller saw no resource, so the command must not overwrite one that was created since. Before level 3, the last
+// write won.
 func (tx *txn) checkUpsertVersion(expected, current uint64) *directory.Error {
 	if expected == 0 && current != 0 && tx.state.Level() >= command.ThirdLevel {
 		return directory.Errorf(directory.KindStale, "", "the resource is there by now, at version %d", current)
@@ -264,7 +270,8 @@ func raiseLevel(tx *txn, p *command.RaiseLevel) (command.Result, *directory.Erro
 	if tx.state.Level() < command.FourthLevel && p.Level >= command.FourthLevel {
 		tx.migrateConvertedUsers()
 	}
-	// A new ledger rises from level 1 in one step. An upgraded ledger rises from its release's level, and its founding time is unknown.
+	// Only a new ledger jumps from level 1 in one step. An upgraded ledger starts at the level of its previous release,
+	// and its founding time is unknown.
 	if tx.state.Level() == command.FirstLevel && p.Level >= command.NinthLevel {
 		tx.state.SetFounded(tx.now)
 	}

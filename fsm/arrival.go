@@ -12,7 +12,7 @@ import (
 )
 
 func stagePart(tx *txn, p *command.StagePart) (command.Result, *directory.Error) {
-	if tx.checkOrganizationAbsent() != nil { // a repeated import; its index gets the answer
+	if tx.checkOrganizationAbsent() != nil { // repeated import; the outcome is reported when the archive's index is sent
 		return command.Result{}, nil
 	}
 	_, exists := tx.state.Part(tx.organizationID, p.ID)
@@ -31,7 +31,7 @@ func dropParts(tx *txn, _ *command.DropParts) (command.Result, *directory.Error)
 	return tx.changedResult(tx.now), nil
 }
 
-// arrivalEvents are what the audit logs call each kind.
+// arrivalEvents maps each kind of arrival to its audit event.
 var arrivalEvents = map[directory.ArrivalKind]string{
 	directory.ArrivalMoved: "organization.arrived", directory.ArrivalCopied: "organization.copied", directory.ArrivalRestored: "organization.restored",
 }
@@ -41,7 +41,7 @@ func arrive(tx *txn, p *command.Arrive) (command.Result, *directory.Error) {
 	if refusal != nil {
 		return command.Result{}, refusal
 	}
-	o := a.Organization // in no view yet, so its records may still change
+	o := a.Organization // not published yet, so its records can still be modified in place
 	o.Record().Slug = cmp.Or(p.Slug, o.Record().Slug)
 	if refusal := tx.validateArrival(a, p.Why); refusal != nil {
 		return command.Result{}, refusal
@@ -56,7 +56,7 @@ func arrive(tx *txn, p *command.Arrive) (command.Result, *directory.Error) {
 	tx.state.Reseal(tx.organizationID, p.Secrets)
 	feed.EmitArrival(tx.state, o, feed.Cause{Seq: tx.seq, At: tx.now, Actor: tx.actor})
 	for webhook := range tx.state.WebhooksOf(tx.organizationID) {
-		if webhook.Cursor == (directory.EventPosition{}) { // it has missed nothing; any other position asks for a snapshot
+		if webhook.Cursor == (directory.EventPosition{}) { // no events were missed; any other cursor requires a new snapshot
 			webhook.Cursor = o.EventsBefore(0)
 		}
 	}
@@ -76,7 +76,7 @@ func arrive(tx *txn, p *command.Arrive) (command.Result, *directory.Error) {
 	return tx.changedResult(o.Record().Created), nil
 }
 
-// checkOrganizationAbsent refuses to make an organization that is there.
+// checkOrganizationAbsent returns a conflict if the command's organization already exists.
 func (tx *txn) checkOrganizationAbsent() *directory.Error {
 	if _, exists := tx.state.Organization(tx.organizationID); exists {
 		return directory.Errorf(directory.KindConflict, "id", "organization %s exists", tx.organizationID)
@@ -84,7 +84,7 @@ func (tx *txn) checkOrganizationAbsent() *directory.Error {
 	return nil
 }
 
-// readStagedArchive reads the command's organization from its parts.
+// readStagedArchive reads the command's organization from the staged parts of its archive.
 func (tx *txn) readStagedArchive(ids []directory.PartID) (*state.Arrival, *directory.Error) {
 	if refusal := tx.checkOrganizationAbsent(); refusal != nil {
 		return nil, refusal
@@ -103,13 +103,14 @@ func (tx *txn) readStagedArchive(ids []directory.PartID) (*state.Arrival, *direc
 		return nil, directory.Errorf(directory.KindTooLarge, "", "an archive has at most %d MiB", directory.MaxArchiveBytes>>20)
 	}
 	a, err := state.ReadArchive(io.MultiReader(parts...), tx.organizationID, tx.state.Level())
-	if err != nil { // whose words may differ between releases, and results must not
+	if err != nil { // not included in the result, because its text may differ between releases
 		return nil, directory.Errorf(directory.KindInvalid, "", "the parts are not an archive of this organization")
 	}
 	return a, nil
 }
 
-// validateArrival refuses an organization that needs what the region lacks, or what somebody else has.
+// validateArrival rejects an arriving organization that needs a role or plan that the region lacks, or that conflicts
+// with another organization.
 func (tx *txn) validateArrival(a *state.Arrival, kind directory.ArrivalKind) *directory.Error {
 	if arrivalEvents[kind] == "" {
 		return directory.Errorf(directory.KindInvalid, "", "there is no kind of arrival %d", kind)

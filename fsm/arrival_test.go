@@ -15,7 +15,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// newRandomRegion returns a region of the newest level after a random history.
+// newRandomRegion returns an FSM at the latest level that has applied the given number of random entries, and the
+// generator of those entries.
 func newRandomRegion(t testing.TB, seed uint64, entries int) (*FSM, *generator) {
 	f, w := newFSM(t), newGenerator(seed)
 	w.level, w.favorConnections, w.without = command.MaxLevel, seed%2 == 1, map[command.Kind]bool{command.KindDeleteOrganization: true}
@@ -35,12 +36,12 @@ func archiveOf(t testing.TB, view *state.View, o *state.Organization) []byte {
 	return archive.Bytes()
 }
 
-// arrivalCommands is what makes an organization of an archive.
+// arrivalCommands returns the commands that create an organization from an archive.
 func arrivalCommands(archive []byte) []command.Payload {
 	return []command.Payload{&command.StagePart{Content: string(archive)}, &command.Arrive{Why: directory.ArrivalMoved, Parts: []directory.PartID{{}}}}
 }
 
-// archiveFrames returns the frames of an archive, each with its tag in front.
+// archiveFrames returns the frames of an archive, each prefixed with its tag.
 func archiveFrames(archive []byte) (frames []string) {
 	for r := wire.NewReader(string(archive)); r.Len() > 0; {
 		frames = append(frames, fmt.Sprint(r.Uint(), " ", r.Text()))
@@ -48,8 +49,8 @@ func archiveFrames(archive []byte) (frames []string) {
 	return frames
 }
 
-// Whatever an organization has, it has again after it was deleted and has arrived, byte for byte; and a node that starts from a snapshot at any
-// step goes on like the others.
+// An organization that is archived, deleted and imported again has the same data, byte for byte. A node that restores a
+// snapshot at any step stays in sync with the others.
 func TestArrive_reproducesArchivedOrganization(t *testing.T) {
 	for seed := range uint64(8) {
 		f, w := newRandomRegion(t, seed, 200)
@@ -101,7 +102,7 @@ func TestArrive_reproducesArchivedOrganization(t *testing.T) {
 	}
 }
 
-// tryArrival has an archive arrive in an empty region.
+// tryArrival imports an archive into an empty region as a dry run.
 func tryArrival(t testing.TB, id directory.OrganizationID, archive []byte) (result command.Result, view *state.View) {
 	_, view = DryRun(newFSM(t).View(), command.Command{Payload: &command.RaiseLevel{Level: command.MaxLevel}})
 	for _, p := range arrivalCommands(archive) {
@@ -110,7 +111,8 @@ func tryArrival(t testing.TB, id directory.OrganizationID, archive []byte) (resu
 	return result, view
 }
 
-// Anybody can make an archive. What it has of the region, such as a key of the operator, stays out.
+// An archive is untrusted input. Any records of the region in it, such as the operator's API keys, must not be
+// imported.
 func TestArrive_ignoresRegionRecords(t *testing.T) {
 	s := state.New(testIdentity)
 	s.SetLevel(command.MaxLevel)

@@ -41,7 +41,7 @@ func tooManyAttempts() *directory.Error {
 	return directory.Errorf(directory.KindTooLarge, "attempts", "too many attempts")
 }
 
-// validateAttempt wants few keys, each once.
+// validateAttempt checks the number of keys, their limits and the expiry time, and rejects duplicate keys.
 func validateAttempt(tx *txn, p *command.CountAttempt) *directory.Error {
 	if len(p.Counts) < 1 || len(p.Counts) > directory.MaxAttemptCounts {
 		return directory.Errorf(directory.KindInvalid, "counts", "a try counts for 1 to %d keys", directory.MaxAttemptCounts)

@@ -5,18 +5,19 @@ import (
 	"domicile/fsm/directory"
 )
 
-// eventCreated is told in two logs: the organization's and the region's.
+// eventCreated is written to both the organization's and the region's audit log.
 const eventCreated = "organization.created"
 
-// audit has the audit log tell of the command, if it changes something: what people do to an organization, or to the region where the command
-// names none. What its identity provider does, and who signs in, are in other logs.
+// audit sets the audit row for the command. The row is written only if the command changes something. The audit log
+// records administrative changes to an organization, or to the region if the command has no organization. Provisioning
+// and sign-ins have their own logs.
 func (tx *txn) audit(event, subject, detail string, changes ...directory.AuditChange) {
 	if tx.state.Level() >= command.SecondLevel {
 		tx.auditRow = &directory.AuditRow{Event: event, Subject: subject, Detail: detail, Changes: changes}
 	}
 }
 
-// auditManual is tell for what the log tells since the sixth level, and only where no identity provider did it.
+// auditManual is like audit, but does nothing below level 6 or if an identity provider sent the command.
 func (tx *txn) auditManual(event, subject, detail string, changes ...directory.AuditChange) {
 	if tx.shouldAuditManual() {
 		tx.audit(event, subject, detail, changes...)
@@ -27,9 +28,10 @@ func (tx *txn) shouldAuditManual() bool {
 	return tx.state.Level() >= command.SixthLevel && !directory.IsProviderActor(tx.actor)
 }
 
-// writeAuditRow writes the row of a command that changed something: into the log of its organization, and since the sixth level into the region's own where
-// there is none, or it was made just now. Of an organization the region's log keeps the id and the short name. Texts are copied, so that the row does not
-// keep the command's bytes alive.
+// writeAuditRow appends the pending audit row, if any, to the organization's log. From level 6 on, the row also goes to
+// the region's log if the command has no organization, if it created or deleted one, or if auditInRegion is set. For a
+// creation or deletion, the region's log keeps only the organization's ID and slug. Strings are copied so that the row
+// does not keep the command's buffer alive.
 func (tx *txn) writeAuditRow() {
 	row := tx.auditRow
 	if row == nil {
@@ -48,7 +50,8 @@ func (tx *txn) writeAuditRow() {
 	}
 }
 
-// chainAuditRow ties a row to the last one of its chain. Its salts come from the request id, which is random, never shown, and soon forgotten.
+// chainAuditRow links row to the last row of its hash chain. The row's salts are derived from the request ID, which is
+// random, is never exposed, and is discarded soon afterward.
 func (tx *txn) chainAuditRow(row *directory.AuditRow, last func(directory.AuditChain) *directory.AuditRow) *directory.AuditRow {
 	if tx.state.Level() >= command.SeventhLevel {
 		row.LinkTo(last(row.Chain()), tx.id[:])
@@ -56,13 +59,13 @@ func (tx *txn) chainAuditRow(row *directory.AuditRow, last func(directory.AuditC
 	return row
 }
 
-// fieldChanges are fields and whether they changed.
+// fieldChanges lists fields and whether each of them changed.
 type fieldChanges []struct {
 	field   string
 	changed bool
 }
 
-// names returns those that changed.
+// names returns the names of the fields that changed.
 func (c fieldChanges) names() []string {
 	var names []string
 	for _, change := range c {

@@ -10,7 +10,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-// The audit log tells who did what; refusals, no-ops and what is no person's doing leave no row.
+// The audit log records who did what. Rejected commands, no-ops and automated requests add no rows.
 func TestAudit_recordsAdministrativeChanges(t *testing.T) {
 	l := newLedger(t).raiseToLevel2().withAcme(2)
 	fields := command.OrganizationFields{
@@ -30,7 +30,7 @@ func TestAudit_recordsAdministrativeChanges(t *testing.T) {
 	l.do("acme", &command.DeleteSchema{URN: "urn:acme:a"})
 	l.do("acme", l.signInCommand(0, 0))
 	l.do("acme", &command.EndSessions{User: userID(0), Cause: "owner"})
-	l.do("acme", &command.EndSessions{All: true, Cause: "owner"}) // none is left
+	l.do("acme", &command.EndSessions{All: true, Cause: "owner"}) // no sessions are left, so this is a no-op
 	l.do("acme", &command.DeleteLink{Connection: "connection", Issuer: "https://idp.example", Subject: string(userID(0))})
 	l.do("acme", &command.ConvertUsers{IDs: []directory.ResourceID{userID(0), userID(1)}, To: directory.SourceInvited})
 	l.do("acme", &command.DeleteUser{ID: userID(0)})
@@ -56,7 +56,8 @@ func TestAudit_recordsAdministrativeChanges(t *testing.T) {
 	}
 }
 
-// How people sign in without a provider is told, too, by address; an invited person's own sign-ins are not.
+// Changes to credentials, and sign-ins of the root user and break-glass accounts, are audited by email address.
+// Sign-ins of invited users are not.
 func TestAudit_recordsCredentialChanges(t *testing.T) {
 	const address = "root@acme.example"
 	l := newSessionLedger(t, 0)
@@ -80,7 +81,7 @@ func TestAudit_recordsCredentialChanges(t *testing.T) {
 		"credentials.link_made "+address)
 }
 
-// A ledger of level 1 is as the first release left it.
+// A ledger at level 1 must match the first release, which had no audit log.
 func TestAudit_isEmptyAtLevelOne(t *testing.T) {
 	l := newLedger(t).withAcme(0)
 	if n := len(slices.Collect(l.organization("acme").Audit())); n != 0 {

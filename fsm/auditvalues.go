@@ -12,16 +12,16 @@ import (
 	"domicile/fsm/state"
 )
 
-// auditValue is what a field of something is, by the field's name in the API.
+// An auditValue is the value of one field of a record, under the field's name in the API.
 type auditValue struct {
 	field  string
-	items  []string // one, or those of a list; none: it is empty
-	secret bool     // that it changed may be told, and never what it is: a secret
+	items  []string // a single value or the items of a list; nil if the field is empty
+	secret bool     // log only that the field changed, never its value
 }
 
-// auditDiff returns what the audit log tells of the difference between two records, nil for none.
+// auditDiff returns the changes between two records for the audit log. A nil record stands for one that does not exist.
 func auditDiff[T any](tx *txn, before, after *T, values func(*T) []auditValue) []directory.AuditChange {
-	if !tx.shouldAuditManual() { // as nearly always: it costs nothing
+	if !tx.shouldAuditManual() { // fast path for provisioning, which sends most commands
 		return nil
 	}
 	valuesOf := func(record *T) []auditValue {
@@ -33,7 +33,7 @@ func auditDiff[T any](tx *txn, before, after *T, values func(*T) []auditValue) [
 	return diffValues(valuesOf(before), valuesOf(after))
 }
 
-// diffValues returns what changed. Of long lists only the items that came or went are told.
+// diffValues returns the fields that differ. For long lists, it reports only the items that were added or removed.
 func diffValues(before, after []auditValue) []directory.AuditChange {
 	var all []directory.AuditChange
 	find := func(values []auditValue, field string) auditValue {
@@ -50,7 +50,7 @@ func diffValues(before, after []auditValue) []directory.AuditChange {
 	for _, v := range longer {
 		old, next := find(before, v.field).items, find(after, v.field).items
 		if both := slices.Concat(old, next); slices.Equal(old, next) || len(both) == 1 && (both[0] == "false" || both[0] == "0") {
-			continue // that nothing was chosen, of something new or gone, says nothing
+			continue // unchanged, or a zero value of a created or deleted record
 		}
 		if change := (directory.AuditChange{Field: v.field}); v.secret {
 			all = append(all, change)
@@ -64,10 +64,10 @@ func diffValues(before, after []auditValue) []directory.AuditChange {
 	return all
 }
 
-// maxFullListItems is how many items of a list, before and after, are told although they stayed.
+// maxFullListItems is the largest combined length of the old and new list for which unchanged items are logged too.
 const maxFullListItems = 20
 
-// subtractItems returns the items that others has not.
+// subtractItems returns the items that are not in others.
 func subtractItems(items, others []string) []string {
 	known := make(map[string]bool, len(others))
 	for _, item := range others {
@@ -93,9 +93,9 @@ func listValue(field string, items []string) auditValue {
 	return auditValue{field: field, items: items}
 }
 
-// secretValue tells that something changed, and never what it is.
+// secretValue returns a value whose changes are logged without its content.
 func secretValue(field, sealed string) auditValue {
-	if strings.Trim(sealed, "\x00") == "" { // there is none, or the hash of none
+	if strings.Trim(sealed, "\x00") == "" { // no secret, or a zero hash
 		return auditValue{field: field, secret: true}
 	}
 	return auditValue{field: field, items: []string{sealed}, secret: true}
@@ -116,7 +116,8 @@ func timeValue(field string, at directory.Time) auditValue {
 
 func durationValue(field string, d directory.Time) auditValue { return intValue(field, d/1_000_000) }
 
-// originValue leaves out what of a web address may be a secret: all that comes before its host and after it.
+// originValue returns the scheme and host of a URL. It omits the user info, path, query and fragment, because they may
+// contain secrets.
 func originValue(field, address string) auditValue {
 	if address == "" {
 		return auditValue{field: field}
@@ -133,12 +134,14 @@ func originValue(field, address string) auditValue {
 	return stringValue(field, scheme+"://"+host)
 }
 
-// organizationValues has every field, so organizationChanges also uses it to find out whether anything changed.
+// organizationValues returns the audit values of an organization. It covers every field, so organizationChanges also
+// uses it to detect changes.
 func organizationValues(o *directory.Organization) []auditValue {
 	return structValues("", reflect.ValueOf(o.OrganizationFields))
 }
 
-// structValues returns the fields of a struct in their order, each under the name in its tag "audit". A directory.Time is a duration.
+// structValues returns the fields of a struct in declaration order, each named by its "audit" tag. Fields of type
+// directory.Time are treated as durations.
 func structValues(prefix string, fields reflect.Value) (all []auditValue) {
 	for field, v := range fields.Fields() {
 		name := prefix + field.Tag.Get("audit")

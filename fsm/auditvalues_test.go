@@ -10,7 +10,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-// changeAs applies a command of somebody.
+// changeAs applies a command as the given actor, and fails the test unless the command changes something.
 func (l *ledger) changeAs(actor string, organization directory.OrganizationID, p command.Payload) {
 	l.Helper()
 	c := l.command(organization, p)
@@ -20,7 +20,7 @@ func (l *ledger) changeAs(actor string, organization directory.OrganizationID, p
 	}
 }
 
-// formatAuditRow writes a row with who did it and each value before and after.
+// formatAuditRow formats a row's actor, event and subject, and the old and new value of each changed field.
 func formatAuditRow(row *directory.AuditRow) string {
 	parts := []string{row.Actor, row.Event, row.Subject}
 	for _, c := range row.Changes {
@@ -29,7 +29,8 @@ func formatAuditRow(row *directory.AuditRow) string {
 	return strings.Join(parts, " ")
 }
 
-// What people do by hand is in the audit log, with who did it and from what to what, and what an identity provider does is not.
+// Manual changes are audited with the actor and the old and new values. Changes by the identity provider are not
+// audited.
 func TestAudit_recordsValuesOfManualChanges(t *testing.T) {
 	l := newLedger(t)
 	l.do("", &command.RaiseLevel{Level: command.MaxLevel})
@@ -66,7 +67,6 @@ func TestAudit_recordsValuesOfManualChanges(t *testing.T) {
 	}
 }
 
-// The settings of an organization are told with their values.
 func TestAudit_recordsValuesOfOrganizationSettings(t *testing.T) {
 	l := newLedger(t)
 	l.do("", &command.RaiseLevel{Level: command.MaxLevel})
@@ -84,7 +84,7 @@ func TestAudit_recordsValuesOfOrganizationSettings(t *testing.T) {
 	}
 }
 
-// The region has a log of its own. Of a deleted organization it keeps for a year which it was, who deleted it and when.
+// The region has its own audit log. For a year, it keeps which organization was deleted, by whom and when.
 func TestRegionAudit_keepsDeletedOrganizationsForAYear(t *testing.T) {
 	l := newLedger(t)
 	l.do("", &command.RaiseLevel{Level: command.MaxLevel})
@@ -123,7 +123,7 @@ func TestRegionAudit_keepsDeletedOrganizationsForAYear(t *testing.T) {
 	}
 }
 
-// What of an address may be a password or token is not in the audit log.
+// The parts of a URL that may contain a password or token are left out of the audit log.
 func TestOriginValue_omitsSecretParts(t *testing.T) {
 	for address, want := range map[string]string{
 		"": "", "https://chat.example": "https://chat.example", "https://chat.example/": "https://chat.example",

@@ -14,10 +14,10 @@ import (
 	"domicile/fsm/state"
 )
 
-// benchGroupDocument is that of a group.
+// benchGroupDocument stands in for the SCIM document of a group.
 var benchGroupDocument = strings.Repeat("x", 850)
 
-// benchUserDocument is what the SCIM service stores of a person of 1 KB.
+// benchUserDocument returns the document that the SCIM service stores for a user of about 1 KB.
 func benchUserDocument(name, external string) string {
 	return fmt.Sprintf(`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User","urn:ietf:params:scim:schemas:extension:enterprise:2.0:User"],`+
 		`"externalId":"%[2]s","userName":"%[1]s","name":{"formatted":"Given Family","familyName":"Family","givenName":"Given"},`+
@@ -37,7 +37,7 @@ func benchUser(i int) *command.CreateUser {
 	}}
 }
 
-// benchEntries makes n commands in entries of size commands, 100 µs apart.
+// benchEntries encodes n commands into entries of size commands each. The entries are 100 µs apart.
 func (l *ledger) benchEntries(n, size int, payload func(i int) command.Payload) [][]byte {
 	var entries [][]byte
 	for i := 0; i < n; i += size {
@@ -119,7 +119,7 @@ func BenchmarkAddMember(b *testing.B) {
 	}
 }
 
-// BenchmarkCreateGroup makes a group of everybody and deletes it.
+// BenchmarkCreateGroup measures the creation of a group that contains all 100,000 users.
 func BenchmarkCreateGroup(b *testing.B) {
 	const people = 100_000
 	l := newBenchLedger(b, people)
@@ -153,7 +153,7 @@ func BenchmarkDigest(b *testing.B) {
 	}
 }
 
-// BenchmarkRestore is most of a start: the snapshot of 100,000 people is read again.
+// BenchmarkRestore measures restoring a snapshot of 100,000 users, which is most of a node's startup time.
 func BenchmarkRestore(b *testing.B) {
 	l := newBenchLedger(b, 0)
 	l.applyPerUser(func(i int) command.Payload { return benchUser(i) })
@@ -169,8 +169,8 @@ func BenchmarkRestore(b *testing.B) {
 	}
 }
 
-// BenchmarkHeap reports what one user costs in memory, its 1 KB of texts included: as applied, after every user was replaced
-// once, and after a restore.
+// BenchmarkHeap reports the memory used per user, including the user's 1 KB of strings. It measures after the users are
+// created, after each is replaced once, and after a restore.
 func BenchmarkHeap(b *testing.B) {
 	for name, prepare := range map[string]func(l *ledger) *FSM{
 		"created": func(l *ledger) *FSM { return l.fsm },
@@ -200,7 +200,8 @@ func BenchmarkHeap(b *testing.B) {
 
 const heapUsers = 100_000
 
-// applyPerUser feeds one command per user, with pauses in which the remembered results go.
+// applyPerUser applies one command per user, in chunks. It advances the clock between chunks so that the remembered
+// results expire.
 func (l *ledger) applyPerUser(payload func(i int) command.Payload) {
 	for i := 0; i < heapUsers; i += 1000 {
 		l.applyEntries(l.benchEntries(1000, 64, func(j int) command.Payload { return payload(i + j) }))
@@ -216,7 +217,8 @@ func liveHeapBytes() uint64 {
 	return stats.HeapAlloc
 }
 
-// benchSessions signs n users in through one connection of an organization that has nothing else, under level 2.
+// benchSessions returns a ledger at level 2 with one organization, in which n users have signed in through a single
+// connection.
 func benchSessions(b *testing.B, n int) *ledger {
 	const org = "organization-00000000-0000-0000-0000"
 	l := newLedger(b)
@@ -240,14 +242,15 @@ func benchSessions(b *testing.B, n int) *ledger {
 	return l
 }
 
-// benchHash spreads as hashes do.
+// benchHash returns a value for i that is distributed like a real hash.
 func benchHash(i int) (hash directory.Hash) {
 	binary.BigEndian.PutUint64(hash[:], uint64(i)*0x9e3779b97f4a7c15)
 	binary.BigEndian.PutUint64(hash[8:], uint64(i))
 	return hash
 }
 
-// BenchmarkEndSessions ends the sessions of 100,000 people in one command, on a copy of the ledger each time.
+// BenchmarkEndSessions ends sessions in an organization that has 100,000 of them. Each iteration applies one command to
+// a copy of the ledger.
 func BenchmarkEndSessions(b *testing.B) {
 	const size = 100_000
 	l := benchSessions(b, size)
@@ -271,7 +274,7 @@ func BenchmarkEndSessions(b *testing.B) {
 	}
 }
 
-// BenchmarkSession is what every request of a signed-in person costs: the look-up and the judgement of its age.
+// BenchmarkSession measures the session lookup and expiry check that every request of a signed-in user needs.
 func BenchmarkSession(b *testing.B) {
 	for _, size := range []int{1000, 100_000} {
 		b.Run(fmt.Sprint(size), func(b *testing.B) {
@@ -293,7 +296,8 @@ func BenchmarkSession(b *testing.B) {
 	}
 }
 
-// BenchmarkFeedHeap reports how much memory events take for each MiB of their bound, where each holds a record that nobody has any more.
+// BenchmarkFeedHeap reports how much memory the feed uses per MiB of its size limit, when each event holds the only
+// reference to a record.
 func BenchmarkFeedHeap(b *testing.B) {
 	for b.Loop() {
 		l := newBenchLedger(b, 500)
@@ -314,7 +318,8 @@ func BenchmarkFeedHeap(b *testing.B) {
 	}
 }
 
-// BenchmarkPutAccess switches what groups lead to for 100,000 people, each in two of 50 groups: one command, whose events name everybody.
+// BenchmarkPutAccess switches the group mappings for 100,000 users, each of whom is in two of 50 groups. This single
+// command produces events for every user.
 func BenchmarkPutAccess(b *testing.B) {
 	const people, groups = 100_000, 50
 	l := newBenchLedger(b, people)

@@ -31,7 +31,8 @@ func putBrand(tx *txn, o *state.Organization, p *command.PutBrand) (command.Resu
 	return tx.changedResult(tx.now), nil
 }
 
-// brandValues tells of a logo how its hash begins: enough to find the file that it was.
+// brandValues returns the audit values of a brand. The logo is represented by a prefix of its hash, which is enough to
+// identify the file.
 func brandValues(b *directory.BrandFields) []auditValue {
 	logo := ""
 	if b.Logo != "" {

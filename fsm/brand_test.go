@@ -11,7 +11,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// A brand is written over the version that was read, stays within its bounds, and is in archives but not in copies for tests.
+// A brand is written only if the expected version matches and the limits are met. It is included in archives, but not
+// in test copies.
 func TestPutBrand_validatesAndIsArchived(t *testing.T) {
 	ledger := fsmtest.New(t, state.Identity{Region: "us", Cluster: "one"}, command.MaxLevel)
 	ledger.MustApply("acme", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "acme", Name: "Acme"}})

@@ -39,15 +39,16 @@ func putConnection(tx *txn, o *state.Organization, p *command.PutConnection) (co
 	return tx.changedResult(next.Created), nil
 }
 
-// notifyConnectionChange lets an organization's owner know what was done to a connection without a request.
+// notifyConnectionChange emails the organization's owner about changes that were made to a connection without a
+// connection request.
 func (tx *txn) notifyConnectionChange(id directory.ConnectionID, changes ...string) {
 	if len(changes) > 0 && tx.state.Level() >= command.SecondLevel {
 		tx.enqueueMessage(directory.Message{Kind: directory.MessageConnection, Subject: string(id), Detail: strings.Join(changes, ", ")})
 	}
 }
 
-// findOwnConnection finds the organization's connection of an id; nil where the id is free. It refuses another
-// organization's.
+// findOwnConnection returns the organization's connection with the given ID, or nil if the ID is unused. It returns a
+// conflict if the connection belongs to another organization.
 func findOwnConnection(tx *txn, id directory.ConnectionID) (*directory.Connection, *directory.Error) {
 	old, ok := tx.state.Connection(id)
 	if ok && old.Organization != tx.organizationID {
@@ -56,8 +57,8 @@ func findOwnConnection(tx *txn, id directory.ConnectionID) (*directory.Connectio
 	return old, nil
 }
 
-// checkConnectionUnique checks that no other connection of the region has the issuer and client id, no other one of the organization the name, and
-// no other enabled one the domains.
+// checkConnectionUnique checks that the issuer and client ID of next are unique in the region, that its name is unique
+// in the organization, and that no other enabled connection has any of its domains.
 func checkConnectionUnique(tx *txn, o *state.Organization, next *directory.Connection) *directory.Error {
 	if holder, taken := tx.state.ConnectionByClient(next.Issuer, next.ClientID); taken && holder.ID != next.ID {
 		return directory.Errorf(directory.KindConflict, "client_id",
@@ -71,7 +72,8 @@ func checkConnectionUnique(tx *txn, o *state.Organization, next *directory.Conne
 	return checkConnectionDomains(tx, o, next)
 }
 
-// checkConnectionDomains checks that each domain of a connection that is on leads to that one only.
+// checkConnectionDomains validates the domains of a connection. If the connection is enabled, no other enabled
+// connection may use them.
 func checkConnectionDomains(tx *txn, o *state.Organization, next *directory.Connection) *directory.Error {
 	if refusal := asRefusal(directory.ValidateDomains(next.Domains)); refusal != nil || !next.Enabled {
 		return refusal
@@ -89,7 +91,8 @@ func checkConnectionDomains(tx *txn, o *state.Organization, next *directory.Conn
 	return nil
 }
 
-// writeConnection puts a connection in the place of old, nil for none, and ends what the change makes void.
+// writeConnection replaces old with next, and deletes the sessions and links that the change invalidates. old is nil
+// for a new connection.
 func writeConnection(tx *txn, o *state.Organization, old, next *directory.Connection) {
 	next.Organization, next.Created, next.Modified, next.Version = tx.organizationID, tx.now, tx.now, tx.seq
 	if old != nil {
@@ -106,8 +109,9 @@ func writeConnection(tx *txn, o *state.Organization, old, next *directory.Connec
 	tx.state.PutConnection(o, next)
 }
 
-// invalidateSessionsAndLinks ends what a change of a connection makes void: the sessions that came through it, when it is turned off or speaks
-// with another provider or as another client; in the latter case also its links, because subjects mean nothing elsewhere.
+// invalidateSessionsAndLinks ends the sessions of a connection that is disabled or whose issuer or client ID changes.
+// If the issuer or client ID changes, it also deletes the connection's links, because their subjects are valid only for
+// the old client.
 func invalidateSessionsAndLinks(tx *txn, o *state.Organization, old, next *directory.Connection) {
 	clientChanged := !old.SameClient(next)
 	if clientChanged {
@@ -118,7 +122,7 @@ func invalidateSessionsAndLinks(tx *txn, o *state.Organization, old, next *direc
 	}
 }
 
-// connectionChanges names what differs, for the audit log.
+// connectionChanges returns the names of the changed fields, for the audit log.
 func connectionChanges(old, next *directory.Connection) []string {
 	if old == nil {
 		return append([]string{"created"}, fieldChanges{{"shared_callback_trusted", next.SharesRedirectWithoutIssuer()}}.names()...)
@@ -145,8 +149,9 @@ func connectionChanges(old, next *directory.Connection) []string {
 	}.names()
 }
 
-// pinSignInAlgorithm has a connection keep to the signing algorithm of a sign-in that ended well. It notes a change for the audit log; the
-// owner is told of one that nobody here asked for.
+// pinSignInAlgorithm pins a connection to the signing algorithm of a successful sign-in, and records the change in the
+// audit log. If another algorithm was pinned before, the owner is notified, because no administrator requested the
+// change.
 func pinSignInAlgorithm(tx *txn, o *state.Organization, connection *directory.Connection, algorithm string) {
 	if algorithm == "" || algorithm == connection.Algorithm || tx.state.Level() < command.SecondLevel {
 		return
@@ -157,7 +162,8 @@ func pinSignInAlgorithm(tx *txn, o *state.Organization, connection *directory.Co
 	writeAlgorithm(tx, o, connection, directory.Truncate(algorithm, directory.MaxAlgorithm))
 }
 
-// writeAlgorithm gives a connection another signing algorithm, and another version: a sign-in in progress is checked again.
+// writeAlgorithm sets a connection's signing algorithm. It also changes the connection's version, so that sign-ins in
+// progress are checked again.
 func writeAlgorithm(tx *txn, o *state.Organization, connection *directory.Connection, algorithm string) {
 	detail := cmp.Or(algorithm, "none")
 	if connection.Algorithm != "" && connection.Algorithm != algorithm {
@@ -170,7 +176,8 @@ func writeAlgorithm(tx *txn, o *state.Organization, connection *directory.Connec
 	tx.state.PutConnection(o, &next)
 }
 
-// offerAlgorithm leaves the connection's version as it is, because it changes nothing for those who sign in.
+// offerAlgorithm records that the identity provider used an algorithm other than the pinned one. The connection keeps
+// its version, because sign-ins are not affected.
 func offerAlgorithm(tx *txn, o *state.Organization, p *command.OfferAlgorithm) (command.Result, *directory.Error) {
 	connection, ok := o.Connection(p.Connection)
 	if !ok {
@@ -187,7 +194,7 @@ func offerAlgorithm(tx *txn, o *state.Organization, p *command.OfferAlgorithm) (
 	next := *connection
 	next.AlgorithmOffered = p.Algorithm
 	tx.state.PutConnection(o, &next)
-	if connection.AlgorithmOffered == "" { // a provider that alternates would have a mail written each time
+	if connection.AlgorithmOffered == "" { // notify only once, even if the identity provider alternates between algorithms
 		tx.notifyConnectionChange(connection.ID, directory.DetailAlgorithmOffered)
 	}
 	result.Changed = true

@@ -10,7 +10,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// A domain leads to one connection: activation puts the request's domains on it, and no second one that is on may name them.
+// A domain belongs to at most one enabled connection. Activating a request assigns its domains to the connection, and
+// no other enabled connection may use them.
 func TestConnection_domainsAreExclusive(t *testing.T) {
 	l := newLedger(t).withAcme(0).raiseToLevel2()
 	l.putActiveRequest(putConnectionRequestCommand("request", "first"))
@@ -26,7 +27,7 @@ func TestConnection_domainsAreExclusive(t *testing.T) {
 	l.mustReject("acme", put(false, "Acme.example"), directory.KindInvalid)
 	l.mustReject("acme", put(false, make([]string, directory.MaxDomains+1)...), directory.KindTooLarge)
 	l.do("acme", put(true, "other.example"))
-	l.do("acme", put(false, "more.example")) // while it is off
+	l.do("acme", put(false, "more.example")) // allowed while the connection is disabled
 
 	l.do("acme", putConnectionRequestCommand("another", "third", func(p *command.PutConnectionRequest) { p.Domains, p.BreakGlass = []string{"acme.example"}, nil }))
 	l.stepRequest("another", directory.ConnectionRequestSubmitted, directory.ConnectionRequestApproved)
@@ -34,7 +35,7 @@ func TestConnection_domainsAreExclusive(t *testing.T) {
 	l.mustReject("acme", activate, directory.KindConflict)
 	l.stepRequest("request", directory.ConnectionRequestDisabled)
 	l.do("acme", activate)
-	l.mustReject("acme", &command.StepConnectionRequest{ID: "request", To: directory.ConnectionRequestActive}, directory.KindConflict) // on again
+	l.mustReject("acme", &command.StepConnectionRequest{ID: "request", To: directory.ConnectionRequestActive}, directory.KindConflict) // enabling it again conflicts too
 	l.stepRequest("another", directory.ConnectionRequestDisabled)
 	l.stepRequest("request", directory.ConnectionRequestActive)
 	l.mustReject("acme", put(true, "more.example"), directory.KindConflict)
@@ -46,7 +47,8 @@ func TestConnection_domainsAreExclusive(t *testing.T) {
 	l.checkAndRestore()
 }
 
-// algorithmState returns what the connection keeps to, what was offered, and how its version moved since it was asked last.
+// algorithmState describes the connection's pinned and offered algorithms, and whether its version differs from *seen.
+// It then updates *seen.
 func (l *ledger) algorithmState(seen *uint64) string {
 	l.Helper()
 	c, _ := l.organization("acme").Connection("connection")
@@ -86,12 +88,12 @@ func TestConnection_pinsSigningAlgorithm(t *testing.T) {
 		payload command.Payload
 		want    string
 		changed bool
-		audit   string // the newest row, where the step wrote one
+		audit   string // the audit row that the step writes, if any
 		email   string
 	}{
-		{offer("ES256"), `"" "" same`, false, "", ""}, // it keeps to none
+		{offer("ES256"), `"" "" same`, false, "", ""}, // no algorithm is pinned yet
 		{pin(""), `"" "" same`, false, "", ""},
-		{signIn(""), `"" "" same`, true, "", ""}, // of a service that does not tell
+		{signIn(""), `"" "" same`, true, "", ""}, // the service does not report the algorithm
 		{signIn("RS256"), `"RS256" "" moved`, true, "connection.algorithm connection RS256", ""},
 		{signIn("RS256"), `"RS256" "" same`, true, "", ""},
 		{offer("RS256"), `"RS256" "" same`, false, "", ""},
@@ -99,7 +101,7 @@ func TestConnection_pinsSigningAlgorithm(t *testing.T) {
 		{offer("ES256"), `"RS256" "ES256" same`, false, "", ""},
 		{signIn("RS256"), `"RS256" "ES256" same`, true, "", ""},
 		{put, `"RS256" "ES256" moved`, true, "connection.changed connection auth_method", "auth_method"},
-		{pin("RS256"), `"RS256" "" moved`, true, "connection.algorithm connection RS256", ""}, // declined
+		{pin("RS256"), `"RS256" "" moved`, true, "connection.algorithm connection RS256", ""}, // declines the offer
 		{offer("ES256"), `"RS256" "ES256" same`, true, "", "algorithm_offered"},
 		{pin("ES256"), `"ES256" "" moved`, true, "connection.algorithm connection ES256, before RS256", "algorithm"},
 		{pin("ES256"), `"ES256" "" same`, false, "", ""},
@@ -147,7 +149,8 @@ func TestConnection_pinsSigningAlgorithm(t *testing.T) {
 	l.mustReject("nowhere", pin(""), directory.KindNotFound)
 }
 
-// Of two first sign-ins one decides; the other was judged by another version.
+// Of two concurrent first sign-ins, the one that is applied first pins the algorithm. The other is rejected, because it
+// was verified against the previous version of the connection.
 func TestConnection_firstSignInPinsAlgorithm(t *testing.T) {
 	l := newSessionLedger(t, 2)
 	one, two := l.signInCommand(0, 0), l.signInCommand(1, 1)
@@ -160,7 +163,6 @@ func TestConnection_firstSignInPinsAlgorithm(t *testing.T) {
 	l.checkAndRestore()
 }
 
-// On a ledger of level 1 a connection keeps to no algorithm.
 func TestConnection_pinsNoAlgorithmAtLevelOne(t *testing.T) {
 	l := newLedger(t).withAcme(1)
 	p := l.signInCommand(0, 0)

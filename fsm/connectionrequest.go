@@ -17,7 +17,7 @@ func putConnectionRequest(tx *txn, o *state.Organization, p *command.PutConnecti
 	}
 	org := *o.Record()
 	if tx.state.Level() < command.SixthLevel {
-		org = directory.Organization{} // by the request's own domains alone
+		org = directory.Organization{} // before level 6, only the request's own domains count
 	}
 	if refusal := asRefusal(p.ConnectionRequestChoices.ValidateBreakGlass(&org)); refusal != nil {
 		return command.Result{}, refusal
@@ -40,8 +40,8 @@ func putConnectionRequest(tx *txn, o *state.Organization, p *command.PutConnecti
 	return tx.changedResult(next.Created), nil
 }
 
-// checkRequestConnection checks that a request may be for its connection: one of the organization's or a new one, for which no
-// other request is under way.
+// checkRequestConnection checks that the request's connection is new or belongs to the organization, and that no other
+// request for it is in progress.
 func checkRequestConnection(tx *txn, o *state.Organization, p *command.PutConnectionRequest) *directory.Error {
 	if p.Connection == "" {
 		return directory.Errorf(directory.KindInvalid, "connection", "a connection request is for a connection")
@@ -58,7 +58,8 @@ func checkRequestConnection(tx *txn, o *state.Organization, p *command.PutConnec
 	return nil
 }
 
-// prepareConnectionRequest checks that a request may be made or changed, and gives next what a changed one keeps.
+// prepareConnectionRequest checks that the request can be created or edited. For an edit, it copies the fields that are
+// preserved into next.
 func prepareConnectionRequest(o *state.Organization, p *command.PutConnectionRequest, next *directory.ConnectionRequest) *directory.Error {
 	old, exists := o.ConnectionRequest(p.ID)
 	switch {
@@ -78,7 +79,7 @@ func prepareConnectionRequest(o *state.Organization, p *command.PutConnectionReq
 	case !old.State.IsEditable():
 		return directory.Errorf(directory.KindConflict, "state", "the request is %s and cannot be changed; make a new one", old.State)
 	}
-	// Texts of its own: the old record's share memory with what goes.
+	// Clone the strings so that the new record does not keep the old record's buffer alive.
 	next.Note, next.Reviewer = strings.Clone(old.Note), strings.Clone(old.Reviewer)
 	next.Created = old.Created
 	return nil
@@ -127,8 +128,8 @@ func stepConnectionRequest(tx *txn, o *state.Organization, p *command.StepConnec
 	return tx.changedResult(old.Created), nil
 }
 
-// activateRequest puts a request in force. The connection's secret is the connection's own from then on, so that the request can be
-// activated again later without bringing back an older one.
+// activateRequest applies a request's settings to its connection. The client secret moves from the request to the
+// connection, so that activating the request again later does not bring back an older secret.
 func activateRequest(tx *txn, o *state.Organization, request *directory.ConnectionRequest) *directory.Error {
 	old, refusal := findOwnConnection(tx, request.Connection)
 	if refusal != nil {
@@ -161,8 +162,9 @@ func activateRequest(tx *txn, o *state.Organization, request *directory.Connecti
 	return nil
 }
 
-// carryOverSecret gives next what it keeps of a connection that lets itself in by the same means: where it brings no secret, the secret
-// and its end, or the end of a certificate; and otherwise the secret before, for as long as the provider takes either.
+// carryOverSecret copies credentials from old to next, which must use the same kind of client authentication. If next
+// has no secret, it keeps the old secrets and, unless it has its own, the expiry time of the secret or certificate. If
+// next has a new secret, the old one becomes the previous secret, for as long as the identity provider accepts either.
 func carryOverSecret(old, next *directory.Connection) {
 	switch {
 	case len(next.ClientSecret) == 0:
@@ -175,7 +177,8 @@ func carryOverSecret(old, next *directory.Connection) {
 	}
 }
 
-// isSuperseded reports whether something else is in force for a request's connection, or nothing is left to be turned on.
+// isSuperseded reports whether another request is active for the request's connection, or the connection no longer
+// exists.
 func isSuperseded(o *state.Organization, request *directory.ConnectionRequest) bool {
 	for other := range o.ConnectionRequests() {
 		if other.Connection == request.Connection && other.State == directory.ConnectionRequestActive {
@@ -186,7 +189,7 @@ func isSuperseded(o *state.Organization, request *directory.ConnectionRequest) b
 	return !ok
 }
 
-// enableConnection turns a request's connection on again, as it is by now.
+// enableConnection enables a request's connection again, keeping the connection's current settings.
 func enableConnection(tx *txn, o *state.Organization, request *directory.ConnectionRequest) *directory.Error {
 	old, _ := o.Connection(request.Connection)
 	next := *old
@@ -198,7 +201,7 @@ func enableConnection(tx *txn, o *state.Organization, request *directory.Connect
 	return nil
 }
 
-// disableConnection turns a connection off, if it is there and on.
+// disableConnection disables a connection if it exists and is enabled.
 func disableConnection(tx *txn, o *state.Organization, id directory.ConnectionID) {
 	old, ok := o.Connection(id)
 	if !ok || !old.Enabled {
@@ -209,7 +212,7 @@ func disableConnection(tx *txn, o *state.Organization, id directory.ConnectionID
 	writeConnection(tx, o, old, &next)
 }
 
-// disableActiveRequest notes that what was in force for a connection is so no more.
+// disableActiveRequest marks the active request of a connection, if any, as disabled.
 func disableActiveRequest(tx *txn, o *state.Organization, id directory.ConnectionID) {
 	for _, old := range slices.Collect(o.ConnectionRequests()) {
 		if old.Connection == id && old.State == directory.ConnectionRequestActive {
@@ -233,7 +236,7 @@ func deleteConnectionRequest(tx *txn, o *state.Organization, p *command.DeleteCo
 	return tx.changedResult(request.Created), nil
 }
 
-// asRefusal returns the refusal that a rule of package directory returned as an error; nil for none.
+// asRefusal converts a validation error from package directory to a refusal. It returns nil if err is nil.
 func asRefusal(err error) *directory.Error {
 	if err == nil {
 		return nil

@@ -10,7 +10,7 @@ import (
 	"domicile/internal/seal"
 )
 
-// raiseToLevel2 takes the ledger to level 2.
+// raiseToLevel2 raises the ledger to level 2 and returns it.
 func (l *ledger) raiseToLevel2() *ledger {
 	l.do("", &command.RaiseLevel{Level: 2})
 	return l
@@ -18,7 +18,7 @@ func (l *ledger) raiseToLevel2() *ledger {
 
 func (l *ledger) acmeRecord() *directory.Organization { return l.organization("acme").Record() }
 
-// outboxLines returns what waits for delivery, as "kind subject detail".
+// outboxLines returns the undelivered messages, each formatted as "kind subject detail".
 func (l *ledger) outboxLines() (list []string) {
 	for message := range l.fsm.View().Messages() {
 		list = append(list, fmt.Sprint(message.Kind, " ", message.Subject, " ", message.Detail))
@@ -26,7 +26,7 @@ func (l *ledger) outboxLines() (list []string) {
 	return list
 }
 
-// auditLines returns the audit log, newest first, as "event subject detail".
+// auditLines returns the audit log, newest row first, each formatted as "event subject detail".
 func (l *ledger) auditLines() (list []string) {
 	for row := range l.organization("acme").Audit() {
 		list = append(list, strings.TrimSpace(row.Event+" "+row.Subject+" "+row.Detail))
@@ -41,7 +41,8 @@ func wantList(t *testing.T, label string, got []string, want ...string) {
 	}
 }
 
-// putConnectionRequestCommand asks for a connection with a secret and a break-glass address.
+// putConnectionRequestCommand returns a command that requests a connection with a client secret and a break-glass
+// address.
 func putConnectionRequestCommand(id, connection string, change ...func(*command.PutConnectionRequest)) *command.PutConnectionRequest {
 	p := &command.PutConnectionRequest{
 		ID: directory.ConnectionRequestID(id), Connection: directory.ConnectionID(connection), ConnectionRequestChoices: directory.ConnectionRequestChoices{
@@ -57,7 +58,7 @@ func putConnectionRequestCommand(id, connection string, change ...func(*command.
 	return p
 }
 
-// stepRequest takes a request through states.
+// stepRequest moves a connection request through the given states.
 func (l *ledger) stepRequest(id string, states ...directory.ConnectionRequestState) {
 	l.Helper()
 	for _, state := range states {
@@ -65,7 +66,7 @@ func (l *ledger) stepRequest(id string, states ...directory.ConnectionRequestSta
 	}
 }
 
-// putActiveRequest takes a new request into force.
+// putActiveRequest creates a connection request, and submits, approves and activates it.
 func (l *ledger) putActiveRequest(p *command.PutConnectionRequest) {
 	l.Helper()
 	l.do("acme", p)
@@ -95,7 +96,7 @@ func TestPutConnectionRequest_validatesAndEnforcesLimit(t *testing.T) {
 	}
 	l.TB = t
 	l.mustReject("other", putConnectionRequestCommand("request", "connection"), directory.KindConflict)
-	l.do("other", putConnectionRequestCommand("request", "new")) // ids and free connections are each organization's own
+	l.do("other", putConnectionRequestCommand("request", "new")) // request IDs and unused connection IDs can repeat across organizations
 	first := l.do("acme", putConnectionRequestCommand("request", "new"))
 	l.mustReject("acme", putConnectionRequestCommand("request", "new"), directory.KindConflict)
 	l.mustReject("acme", putConnectionRequestCommand("another", "new"), directory.KindConflict)
@@ -144,7 +145,7 @@ func TestStepConnectionRequest_activates(t *testing.T) {
 	if c, _ := l.organization("acme").Connection("new"); c.Enabled {
 		t.Error("a disabled request's connection is enabled")
 	}
-	l.stepRequest("request", directory.ConnectionRequestActive) // with the connection's own secret
+	l.stepRequest("request", directory.ConnectionRequestActive) // uses the secret that the connection already has
 	if c, _ := l.organization("acme").Connection("new"); !c.Enabled || string(c.ClientSecret) != "secret of request" || c.SecretExpires != testEpoch+1000 {
 		t.Errorf("connection %+v", c)
 	}
@@ -164,16 +165,16 @@ func TestStepConnectionRequest_rejectsInvalidSteps(t *testing.T) {
 	l.stepRequest("request", directory.ConnectionRequestSubmitted, directory.ConnectionRequestApproved)
 	l.mustReject("acme", step(0, directory.ConnectionRequestActive, ""), directory.KindInvalid) // no secret
 	l.do("acme", &command.PutConnection{ID: "rival", Issuer: "https://new.example", ClientID: "new"})
-	l.mustReject("acme", step(0, directory.ConnectionRequestActive, ""), directory.KindConflict) // taken by another connection
+	l.mustReject("acme", step(0, directory.ConnectionRequestActive, ""), directory.KindConflict) // another connection has the issuer and client ID
 	l.do("acme", &command.DeleteConnection{ID: "rival"})
 	l.do("other", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "other"}})
 	l.do("other", &command.PutConnection{ID: "new", Issuer: "https://other.example", ClientID: "new"})
-	l.mustReject("acme", step(0, directory.ConnectionRequestActive, ""), directory.KindConflict) // the connection is another's by now
+	l.mustReject("acme", step(0, directory.ConnectionRequestActive, ""), directory.KindConflict) // the connection ID now belongs to another organization
 	l.do("other", &command.DeleteOrganization{})
 	if q, _ := l.organization("acme").ConnectionRequest("request"); q.State != directory.ConnectionRequestApproved || l.acmeRecord().Phone.MayChange {
 		t.Error("a refusal wrote")
 	}
-	// A secret where none is needed.
+	// With private_key_jwt, the request needs no secret.
 	version := l.do("acme", step(0, directory.ConnectionRequestDraft, "")).Version
 	l.do("acme", putConnectionRequestCommand("request", "new", func(p *command.PutConnectionRequest) {
 		p.ExpectVersion, p.ClientSecret, p.AuthMethod = version, nil, directory.AuthPrivateKey
@@ -181,7 +182,8 @@ func TestStepConnectionRequest_rejectsInvalidSteps(t *testing.T) {
 	l.stepRequest("request", directory.ConnectionRequestSubmitted, directory.ConnectionRequestApproved, directory.ConnectionRequestActive)
 }
 
-// A newer request for a connection takes the place of the one in force, rotates the secret, and ends what it makes void.
+// A newer request for a connection replaces the active one, rotates the secret, and deletes the sessions and links that
+// it invalidates.
 func TestStepConnectionRequest_supersedes(t *testing.T) {
 	l := newLedger(t).withAcme(1).raiseToLevel2()
 	same := func(p *command.PutConnectionRequest) { p.Issuer, p.ClientID = "https://idp.example", "client" }
@@ -213,7 +215,7 @@ func TestStepConnectionRequest_supersedes(t *testing.T) {
 	}
 	off, _ := l.organization("acme").Connection("connection")
 	l.do("acme", &command.PutConnection{ID: off.ID, Issuer: off.Issuer, ClientID: off.ClientID, ClientSecret: off.ClientSecret})
-	l.stepRequest("fourth", directory.ConnectionRequestDisabled, directory.ConnectionRequestActive) // a connection that was turned off by hand is turned on by the request
+	l.stepRequest("fourth", directory.ConnectionRequestDisabled, directory.ConnectionRequestActive) // the request enables a connection that was disabled manually
 	if c, _ := l.organization("acme").Connection("connection"); !c.Enabled {
 		t.Error("a request that is in force again left its connection off")
 	}
@@ -226,13 +228,13 @@ func TestStepConnectionRequest_supersedes(t *testing.T) {
 	}
 }
 
-// What a connection keeps when a request changes the method: a secret and its end are not those of a certificate, nor the other
-// way round.
+// When a request changes the authentication method, the connection keeps its secret and expiry time only if the kind of
+// credential stays the same. Nothing carries over from a secret to a certificate, or the reverse.
 func TestStepConnectionRequest_changesMethod(t *testing.T) {
 	for name, c := range map[string]struct {
 		from, to directory.AuthMethod
-		secret   string // that the request brings
-		want     string // secret, secret before, end
+		secret   string // the secret in the request
+		want     string // secret, previous secret and expiry time
 	}{
 		"another method with the secret": {directory.AuthBasic, directory.AuthPost, "", "old older 1000"},
 		"and another secret":             {directory.AuthBasic, directory.AuthPost, "new", "new old 0"},
@@ -294,7 +296,7 @@ func TestPutConnection_resetsRemindersForNewExpiry(t *testing.T) {
 		"connection.changed connection secret_expires, scopes", "connection.changed connection scopes", "connection.changed connection secret_expires")
 }
 
-// An address that is no longer a break-glass address, or the root user's, is signed out at once.
+// An address that is no longer a break-glass address or the root address is signed out immediately.
 func TestUpdateOrganization_signsOutRemovedAddresses(t *testing.T) {
 	l := newLedger(t).withAcme(0).raiseToLevel2()
 	fields := command.OrganizationFields{
@@ -324,7 +326,7 @@ func TestUpdateOrganization_signsOutRemovedAddresses(t *testing.T) {
 	if got := sessionIDs(); got != "2" {
 		t.Errorf("after the root user's address went, sessions %q stay", got)
 	}
-	fields.Domains = nil // the addresses stay, although they are in no domain any more
+	fields.Domains = nil // existing addresses are kept even though their domain is removed
 	l.do("acme", &command.UpdateOrganization{OrganizationFields: fields})
 	bad := fields
 	bad.BreakGlass = []string{"c@acme.example"}

@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	maxAddress = 320 // bytes of an e-mail address, RFC 3696 errata 1690 and generously so
-	maxHandle  = 64  // bytes of a WebAuthn user handle
+	maxAddress = 320 // bytes in an email address; more than RFC 3696 erratum 1690 allows
+	maxHandle  = 64  // bytes in a WebAuthn user handle
 	maxAAGUID  = 16
 )
 
@@ -37,8 +37,8 @@ func putSetupLink(tx *txn, o *state.Organization, p *command.PutSetupLink) (comm
 	return tx.changedResult(next.Created), nil
 }
 
-// consumeEnrollmentLink uses up the set-up link by which credentials are changed. The others are void then: what they were mailed for has been
-// done.
+// consumeEnrollmentLink uses up the enrollment link, if any, that authorizes a change of credentials. It invalidates
+// all other links too, because they have served their purpose.
 func consumeEnrollmentLink(c *directory.Credentials, setup command.Setup, now directory.Time) *directory.Error {
 	link, valid := c.EnrollmentLink(setup.Link, now)
 	if setup.Link != (directory.Hash{}) && !valid {
@@ -108,7 +108,7 @@ func deletePasskey(tx *txn, o *state.Organization, p *command.DeletePasskey) (co
 	return tx.saveCredentials(o, &next, "passkey deleted"), nil
 }
 
-// passkeyIndex finds a passkey by its raw id; -1: there is none.
+// passkeyIndex returns the index of the passkey with the given raw ID, or -1 if there is none.
 func passkeyIndex(c *directory.Credentials, id string) int {
 	return slices.IndexFunc(c.Passkeys, func(p directory.Passkey) bool { return p.ID == id })
 }
@@ -129,7 +129,8 @@ func putRecovery(tx *txn, o *state.Organization, p *command.PutRecovery) (comman
 	return tx.saveCredentials(o, &next, "recovery codes replaced"), nil
 }
 
-// validateRecoveryCodes wants few codes, each once and nobody else's.
+// validateRecoveryCodes checks the number of recovery codes, and rejects duplicates and codes that belong to another
+// account.
 func validateRecoveryCodes(tx *txn, p *command.PutRecovery) *directory.Error {
 	if len(p.Hashes) > directory.MaxRecoveryCodes {
 		return directory.Errorf(directory.KindTooLarge, "recovery", "at most %d recovery codes", directory.MaxRecoveryCodes)
@@ -160,7 +161,8 @@ func deleteCredentials(tx *txn, o *state.Organization, p *command.DeleteCredenti
 	return tx.saveCredentials(o, &next, "passkeys and recovery codes deleted"), nil
 }
 
-// endLocalSessions ends the sessions that an address opened here: as what it is, and as the invited person that it was.
+// endLocalSessions ends the sessions that an email address opened without an identity provider. This covers both the
+// account that has the address now and the invited user for whom creds was created.
 func endLocalSessions(tx *txn, o *state.Organization, creds *directory.Credentials) {
 	isLocal := func(s *directory.Session) bool { return s.Kind == directory.SessionLocal }
 	if invited, ok := o.User(creds.User); ok {
@@ -177,8 +179,8 @@ func endLocalSessions(tx *txn, o *state.Organization, creds *directory.Credentia
 	}
 }
 
-// releaseFormerNames follows every change or deletion of a user. It drops the credentials of a name that the user no longer has, and records that
-// name for a later erasure.
+// releaseFormerNames must be called after every change or deletion of a user. It deletes the credentials of a user name
+// that the user no longer has, and records the former names for a later erasure.
 func (tx *txn) releaseFormerNames(o *state.Organization, old *directory.User) {
 	tx.state.RecordFormerNames(o, old)
 	if old.Source == directory.SourceInvited {
@@ -186,13 +188,15 @@ func (tx *txn) releaseFormerNames(o *state.Organization, old *directory.User) {
 	}
 }
 
-// looksLikeEmail reports whether a text may be an e-mail address. Services, which have Unicode tables, look closer.
+// looksLikeEmail reports whether s has the basic form of an email address. Full validation needs Unicode tables, so the
+// services do it.
 func looksLikeEmail(s string) bool {
 	local, domain, _ := strings.Cut(s, "@")
 	return local != "" && domain != "" && len(s) <= maxAddress
 }
 
-// loadOrInitCredentials returns an address's credentials, or what new ones begin with.
+// loadOrInitCredentials returns a copy of the credentials of an email address, or new, empty credentials if it has
+// none.
 func loadOrInitCredentials(tx *txn, o *state.Organization, email, handle string) (directory.Credentials, *directory.Error) {
 	if !looksLikeEmail(email) {
 		return directory.Credentials{}, directory.Errorf(directory.KindInvalid, "email", "this is not an e-mail address")
@@ -206,7 +210,7 @@ func loadOrInitCredentials(tx *txn, o *state.Organization, email, handle string)
 	}
 	next := directory.Credentials{Organization: tx.organizationID, Email: email, Handle: handle, Created: tx.now}
 	if kind == directory.AccountInvited {
-		next.User = directory.ResourceID(strings.Clone(string(user.ID))) // not to keep the whole record alive
+		next.User = directory.ResourceID(strings.Clone(string(user.ID))) // clone, to avoid keeping the whole user record alive
 	}
 	if handle == "" || len(handle) > maxHandle {
 		return directory.Credentials{}, directory.Errorf(directory.KindInvalid, "handle", "a user handle has 1 to %d bytes", maxHandle)
@@ -221,7 +225,7 @@ func loadOrInitCredentials(tx *txn, o *state.Organization, email, handle string)
 	return next, nil
 }
 
-// saveCredentials writes changed credentials and lets their owner know.
+// saveCredentials stores changed credentials and notifies the account holder by email.
 func (tx *txn) saveCredentials(o *state.Organization, next *directory.Credentials, detail string) command.Result {
 	next.Modified, next.Version = tx.now, tx.seq
 	tx.state.PutCredentials(o, next)

@@ -70,9 +70,9 @@ func TestPutPasskey_validatesAndEnforcesLimit(t *testing.T) {
 		})
 	}
 	inOtherOrg := l.putPasskeyCommand("a@acme.example", 1)
-	l.mustReject("other", inOtherOrg, directory.KindConflict) // the handle
+	l.mustReject("other", inOtherOrg, directory.KindConflict) // the handle is in use
 	inOtherOrg.Handle, inOtherOrg.ID = "handle-other", "key-0"
-	l.mustReject("other", inOtherOrg, directory.KindConflict) // the passkey
+	l.mustReject("other", inOtherOrg, directory.KindConflict) // the passkey ID is in use
 	for n := 1; n < directory.MaxPasskeys; n++ {
 		l.do("acme", l.putPasskeyCommand("a@acme.example", n))
 	}
@@ -86,7 +86,7 @@ func TestPutPasskey_validatesAndEnforcesLimit(t *testing.T) {
 	l.checkAndRestore()
 }
 
-// Credentials that are empty are gone, and their handle and address are free.
+// Credentials are deleted along with their last passkey, which frees their handle and address.
 func TestCredentials_areDeletedWhenEmpty(t *testing.T) {
 	l := newSessionLedger(t, 0)
 	l.invite("a", "a@acme.example")
@@ -152,7 +152,8 @@ func TestPutRecovery_validatesAndReplacesCodes(t *testing.T) {
 	l.checkAndRestore()
 }
 
-// Somebody who is nothing to an organization has no credentials there, and somebody who gets the address next gets none either.
+// Credentials are deleted when their address no longer has an account in the organization, so the next holder of the
+// address does not inherit them.
 func TestCredentials_areDeletedWithTheirAccount(t *testing.T) {
 	setAddresses := func(root string, breakGlass ...string) *command.UpdateOrganization {
 		return &command.UpdateOrganization{OrganizationFields: command.OrganizationFields{
@@ -246,7 +247,7 @@ func TestCredentials_areDeletedWithTheirAccount(t *testing.T) {
 	}
 }
 
-// What an address opened ends with its credentials; what others opened stays.
+// Deleting the credentials of an address ends its sessions, but not those of other addresses.
 func TestDeleteCredentials_endsSessions(t *testing.T) {
 	l := newSessionLedger(t, 0)
 	l.do("acme", &command.UpdateOrganization{OrganizationFields: command.OrganizationFields{
@@ -304,7 +305,7 @@ func TestCountAttempt_enforcesLimitUntilExpiry(t *testing.T) {
 	if _, ok := l.fsm.View().Attempt(testHash(1)); ok {
 		t.Error("a refused try counted for one of its keys")
 	}
-	l.do("", count(0, 4, end)) // another service may allow more
+	l.do("", count(0, 4, end)) // another service may use a higher limit
 	l.do("", count(1, 3, end))
 	l.checkAndRestore()
 	l.now = end
@@ -318,7 +319,7 @@ func TestCountAttempt_enforcesLimitUntilExpiry(t *testing.T) {
 	l.checkAndRestore()
 }
 
-// The try of somebody unknown is judged like others and leaves no trace.
+// An attempt for an unknown address is validated like any other, but is not stored.
 func TestCountAttempt_doesNotStoreVoidAttempts(t *testing.T) {
 	l := newSessionLedger(t, 0)
 	p := &command.CountAttempt{Counts: []command.AttemptCount{{Key: testHash(0), Limit: 1}}, Expires: l.now + 60_000_000, Void: true}
@@ -398,17 +399,17 @@ func TestPutSetupLink_linksAreSingleUseAndExpire(t *testing.T) {
 	for n := range directory.MaxEnrollmentLinks + 1 {
 		l.do("acme", link(600+n))
 	}
-	l.mustReject("acme", passkeyViaLink(0, 600, 3), directory.KindStale) // newer ones push out the oldest
+	l.mustReject("acme", passkeyViaLink(0, 600, 3), directory.KindStale) // newer links have evicted the oldest
 	l.do("acme", passkeyViaLink(0, 601, 3))
-	l.mustReject("acme", passkeyViaLink(1, 601, 4), directory.KindStale) // once
-	l.mustReject("acme", passkeyViaLink(1, 602, 4), directory.KindStale) // the one that is used voids the others
+	l.mustReject("acme", passkeyViaLink(1, 601, 4), directory.KindStale) // a link works only once
+	l.mustReject("acme", passkeyViaLink(1, 602, 4), directory.KindStale) // using one link invalidates the others
 	l.do("acme", &command.PutRecovery{
 		Setup: command.Setup{Link: testHash(3), Next: testHash(4)}, Email: address, Hashes: []directory.Hash{testHash(500)},
 	})
 	l.now += 60_000_000
-	l.mustReject("acme", passkeyViaLink(1, 4, 5), directory.KindStale) // the next ones end with the first
+	l.mustReject("acme", passkeyViaLink(1, 4, 5), directory.KindStale) // follow-up links expire with the original link
 	l.do("acme", link(6))
-	l.do("acme", passkeyViaLink(1, 0, 7)) // somebody who is signed in
+	l.do("acme", passkeyViaLink(1, 0, 7)) // a signed-in user needs no link
 	l.mustReject("acme", passkeyViaLink(2, 6, 0), directory.KindStale)
 	l.mustReject("acme", passkeyViaLink(2, 7, 0), directory.KindStale)
 	l.do("acme", link(8))

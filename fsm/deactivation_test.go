@@ -7,7 +7,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// The request that fails to deactivate a user often mentions somebody else, such as their manager.
+// A failed request to deactivate a user often mentions another user, such as their manager. Erasing that other user
+// must not hide the failure.
 func TestErasure_keepsAnotherUsersFailedDeactivation(t *testing.T) {
 	l := newLedgerAt(t, command.TenthLevel)
 	l.do("acme", &command.CreateUser{ID: "manager", Source: directory.SourceSCIM, UserFields: personFields("marker@acme.example", "", "Marker")})
@@ -18,7 +19,7 @@ func TestErasure_keepsAnotherUsersFailedDeactivation(t *testing.T) {
 	l.logFailures(failure)
 	l.do("acme", &command.DeleteUser{ID: "manager"})
 	l.do("acme", &command.EraseUser{ID: "manager"})
-	l.logFailures(failure) // It reaches the ledger late.
+	l.logFailures(failure) // This row reaches the ledger after the erasure.
 
 	marked := 0
 	for row := range l.organization("acme").SyncLog() {

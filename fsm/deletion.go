@@ -9,7 +9,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// freezeOrganization extends a freeze that is active, and keeps its seq, so that the copy of a concurrent deletion stays valid.
+// freezeOrganization stops writes to an organization before it is deleted. If a freeze is already active, it is
+// extended and keeps its seq, so that the copy saved by a concurrent deletion stays valid.
 func freezeOrganization(tx *txn, _ *state.Organization, _ *command.FreezeOrganization) (command.Result, *directory.Error) {
 	next := &directory.Freeze{Organization: tx.organizationID, Seq: tx.seq, Expires: tx.now + directory.FreezeTTL}
 	if active, ok := tx.state.Freeze(tx.organizationID); ok {
@@ -19,7 +20,7 @@ func freezeOrganization(tx *txn, _ *state.Organization, _ *command.FreezeOrganiz
 	return command.Result{Version: next.Seq, Changed: true}, nil
 }
 
-// checkNotDeleting refuses writes to an organization while its copy is saved.
+// checkNotDeleting rejects writes to an organization while a copy of it is being saved before its deletion.
 func (tx *txn) checkNotDeleting(kind command.Kind) *directory.Error {
 	if _, frozen := tx.state.Freeze(tx.organizationID); !frozen {
 		return nil
@@ -36,7 +37,8 @@ func (tx *txn) checkNotDeleting(kind command.Kind) *directory.Error {
 	return directory.Unavailable(5*time.Second, nil, "the organization is being deleted")
 }
 
-// checkCopyComplete refuses a deletion whose copy may lack a write, because the freeze expired while it was saved.
+// checkCopyComplete rejects a deletion if the freeze expired while the copy was being saved, because the copy may then
+// be missing writes.
 func (tx *txn) checkCopyComplete(p *command.DeleteOrganization) *directory.Error {
 	if freeze, ok := tx.state.Freeze(tx.organizationID); p.Copy != "" && (!ok || freeze.Seq != p.Frozen) {
 		return directory.Errorf(directory.KindStale, "", "the organization accepted writes again after its copy was made")

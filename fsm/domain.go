@@ -62,7 +62,7 @@ func checkDomain(tx *txn, o *state.Organization, p *command.CheckDomain) (comman
 	return tx.changedResult(old.Created), nil
 }
 
-// checkCanAddDomain checks that a domain is the organization's, or may become so.
+// checkCanAddDomain checks that a domain already belongs to the organization or can be added to it.
 func checkCanAddDomain(tx *txn, org *directory.Organization, name string) *directory.Error {
 	if refusal := checkDomainAvailable(tx, name); refusal != nil {
 		return refusal
@@ -73,7 +73,7 @@ func checkCanAddDomain(tx *txn, org *directory.Organization, name string) *direc
 	return nil
 }
 
-// checkDomainAvailable checks that a domain is no other organization's. The refusal does not say whose it is.
+// checkDomainAvailable rejects a domain that belongs to another organization. The error does not reveal which one.
 func checkDomainAvailable(tx *txn, name string) *directory.Error {
 	if holder, taken := tx.state.OrganizationByDomain(name); taken && holder.Record().ID != tx.organizationID {
 		return directory.Errorf(directory.KindConflict, "domain", "the domain belongs to another organization")
@@ -102,7 +102,7 @@ func removeOrganizationDomain(tx *txn, old *directory.Organization, name string)
 	writeOrganization(tx, old, &next)
 }
 
-// reportDomainStatus makes the message, and what the audit log says.
+// reportDomainStatus records a domain's new status in the audit log and queues a notification about it.
 func reportDomainStatus(tx *txn, domain *directory.Domain, status string) {
 	tx.audit("domain."+status, domain.Name, "")
 	tx.enqueueMessage(directory.Message{
@@ -125,7 +125,7 @@ func deleteDomain(tx *txn, o *state.Organization, p *command.DeleteDomain) (comm
 	return tx.changedResult(domain.Created), nil
 }
 
-// dropDomainClaims removes the claims to domains that an update takes from the organization.
+// dropDomainClaims deletes the claims to the domains that an update removes from the organization.
 func dropDomainClaims(o *state.Organization, before, after []string) {
 	for _, name := range before {
 		if !slices.Contains(after, name) {

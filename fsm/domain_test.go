@@ -55,7 +55,7 @@ func TestDomains_areVerifiedLostAndClaimedAgain(t *testing.T) {
 	if _, ok := l.fsm.View().OrganizationByDomain("new.example"); ok {
 		t.Error("a lost domain still leads to the organization")
 	}
-	wantList(t, "messages", l.outboxLines(), "5 new.example lost") // the others are too old
+	wantList(t, "messages", l.outboxLines(), "5 new.example lost") // the earlier messages have expired
 	wantList(t, "audit", l.auditLines(), "domain.lost new.example", "domain.missed new.example", "domain.verified new.example", "domain.claimed new.example")
 	l.do("acme", &command.PutDomain{Name: "new.example", Challenge: "again"})
 	if claim().State != directory.DomainPending || claim().Created != testEpoch {
@@ -89,25 +89,25 @@ func TestDomains_belongToOneOrganization(t *testing.T) {
 	l.mustReject("acme", &command.CheckDomain{Name: "new.example"}, directory.KindNotFound)
 	l.mustReject("acme", &command.DeleteDomain{Name: "new.example"}, directory.KindNotFound)
 
-	// Two claim one domain: the first to prove it gets it.
+	// Two organizations claim the same domain. The first to verify it gets it.
 	put := &command.PutDomain{Name: "new.example", Challenge: "challenge"}
 	l.do("acme", put)
 	l.do("other", put)
 	l.do("other", &command.CheckDomain{Name: "new.example", Challenge: "challenge", Found: true})
 	l.mustReject("acme", &command.CheckDomain{Name: "new.example", Challenge: "challenge", Found: true}, directory.KindConflict)
-	l.reportDNSCheck(false) // goes on
+	l.reportDNSCheck(false) // the losing claim is still checked
 	l.do("other", &command.DeleteDomain{Name: "new.example"})
 	l.reportDNSCheck(true)
 	if holder, _ := l.fsm.View().OrganizationByDomain("new.example"); holder.Record().ID != "acme" {
 		t.Errorf("the domain leads to %s", holder.Record().ID)
 	}
 
-	// An operator's update that takes the domain away takes its claim, too.
+	// When an operator's update removes the domain, its claim is deleted too.
 	l.do("acme", &command.UpdateOrganization{OrganizationFields: command.OrganizationFields{Slug: "acme", Domains: []string{"acme.example"}}})
 	if _, ok := l.organization("acme").Domain("new.example"); ok {
 		t.Error("the claim is still there")
 	}
-	// The claim of a domain that the operator gave is not needed for it.
+	// A domain that the operator assigned does not depend on a claim, so deleting the claim keeps the domain.
 	l.do("acme", &command.PutDomain{Name: "acme.example", Challenge: "challenge"})
 	l.do("acme", &command.DeleteDomain{Name: "acme.example"})
 	if got := fmt.Sprint(l.acmeRecord().Domains); got != "[acme.example]" {

@@ -8,7 +8,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-// A dry run answers what the command will answer, gives the view that it will make, and changes nothing.
+// A dry run returns the same result and view as the real command, and changes nothing.
 func TestDryRun_matchesRealCommand(t *testing.T) {
 	l := newLedger(t).withAcme(3)
 	l.do("acme", l.signInCommand(0, 0))
@@ -49,7 +49,7 @@ func TestDryRun_matchesRealCommand(t *testing.T) {
 	}
 }
 
-// Dry runs over one view, readers of it and the writer do not disturb each other: run with -race.
+// Dry runs on a view, readers of that view, and the writer do not interfere with each other. Run this test with -race.
 func TestDryRun_isSafeForConcurrentUse(t *testing.T) {
 	f, w := newFSM(t), newGenerator(11)
 	for i := range 100 {

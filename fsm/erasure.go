@@ -6,18 +6,18 @@ import (
 	"domicile/fsm/command"
 )
 
-// dropErasuresOfTestCopies removes the records that erasures in a test copy left before level 10, when they counted for every
-// organization with the same ids.
+// dropErasuresOfTestCopies removes the erasure records that test copies left behind before level 10. Below that level,
+// an erasure applied to every organization with the same IDs.
 func (tx *txn) dropErasuresOfTestCopies() {
 	for _, o := range slices.Collect(tx.state.Organizations()) {
-		if tx.state.Tombstone(o.Record().ID).Arrived != 0 { // A test copy may have been here before.
+		if tx.state.Tombstone(o.Record().ID).Arrived != 0 { // The organization arrived from an archive, so a test copy may have preceded it.
 			tx.state.DropErasuresOfExistingUsers(o)
 		}
 	}
 }
 
-// encodeForRetry encodes a result for a retry of its request. From level 10 on, an error loses the values that it quotes: they may be those of
-// somebody who is erased before the result expires.
+// encodeForRetry encodes the result that is remembered for retries of the request. From level 10 on, quoted values are
+// removed from the error, because they may identify a person who is erased before the result expires.
 func (tx *txn) encodeForRetry(result command.Result) string {
 	if result.Error != nil && tx.state.Level() >= command.TenthLevel {
 		result.Error = result.Error.WithoutValues()

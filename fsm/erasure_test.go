@@ -15,7 +15,7 @@ import (
 	"domicile/fsm/state"
 )
 
-// marker is in every value of the person whom these tests erase.
+// marker matches every value of the person whom these tests erase.
 var marker = regexp.MustCompile(`(?i)[ -~]{0,30}(marker[ -~]{0,30}|\+4930999)`)
 
 func newLedgerAt(t *testing.T, level uint64) *ledger {
@@ -32,7 +32,7 @@ func personFields(address, externalID, name string) command.UserFields {
 	}
 }
 
-// applyAsSCIMRequest applies a command as a request of the identity provider, one second later.
+// applyAsSCIMRequest advances the clock by one second and applies a command with a sync log note, like a SCIM request.
 func (l *ledger) applyAsSCIMRequest(p command.Payload, operations string) {
 	l.Helper()
 	l.now += 1_000_000
@@ -54,7 +54,7 @@ func (l *ledger) logRefusal(address string, at directory.Time) {
 	l.do("acme", &command.RecordRefusals{Rows: []directory.SignIn{{At: at, Method: directory.SignInProvider, Reason: "unknown", Email: address}}})
 }
 
-// findMarkers returns the places where a snapshot has a marker.
+// findMarkers returns all matches of marker in a snapshot of the ledger.
 func (l *ledger) findMarkers() []string {
 	l.Helper()
 	var snapshot bytes.Buffer
@@ -67,7 +67,7 @@ func (l *ledger) findMarkers() []string {
 	return marker.FindAllString(snapshot.String(), -1)
 }
 
-// leaveTraces creates the user ann, and spreads her values over all parts of the ledger that can have them.
+// leaveTraces creates the user ann and writes her personal data to every part of the ledger that can hold it.
 func (l *ledger) leaveTraces() {
 	l.do("acme", &command.CreateUser{ID: "ann", Source: directory.SourceInvited, UserFields: personFields("marker1@acme.example", "", "Marker One")})
 	l.do("acme", &command.PutRecovery{Email: "marker1@acme.example", Handle: "handle", Hashes: []directory.Hash{{1}}})
@@ -123,7 +123,7 @@ func TestErasure_leavesNoValue(t *testing.T) {
 					batch = append(batch, l.command("acme", createUserCommand(i)), l.command("acme", &command.DeleteUser{ID: userID(i)}))
 				}
 				for i := range batch {
-					batch[i].Actor = "token:1" // The audit log would otherwise push out her rows.
+					batch[i].Actor = "token:1" // Not audited, so that ann's audit rows are not evicted.
 				}
 				l.send(batch...)
 			}
@@ -139,7 +139,7 @@ func TestErasure_leavesNoValue(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newLedgerAt(t, command.TenthLevel)
-			l.do("acme", &command.DeleteUser{ID: userID(1), Erase: true}) // so that the index of the sync log has to catch up
+			l.do("acme", &command.DeleteUser{ID: userID(1), Erase: true}) // builds the sync log index, which the next erasure must update
 			l.leaveTraces()
 			hashes := l.auditHashes()
 			erase(l)
@@ -244,7 +244,8 @@ func TestErasure_keepsTheDataOfTheNextHolderOfAnAddress(t *testing.T) {
 	}
 }
 
-// Identity providers keep sending the id of a manager who was erased long ago.
+// Identity providers keep sending the ID of a manager who was erased long ago. The log must still show why those
+// requests failed.
 func TestErasure_keepsFailureReasonsOfOtherUsers(t *testing.T) {
 	const (
 		reason  = `there is no attribute "nickname2"`
@@ -307,7 +308,8 @@ func TestErasure_keepsRowsOfUsersWithTheSameName(t *testing.T) {
 	}
 }
 
-// A node that has restarted indexes the sync log anew, and dry runs and commands that are rolled back index a copy of it.
+// A restarted node rebuilds the index of the sync log, and dry runs and rolled-back commands index a copy of the log.
+// None of this may affect the result of an erasure.
 func TestErasure_doesNotDependOnTheIndexOfTheSyncLog(t *testing.T) {
 	l := newLedgerAt(t, command.TenthLevel)
 	l.do("acme", &command.DeleteUser{ID: userID(1), Erase: true})
@@ -379,7 +381,7 @@ func TestErasure_findsAddressesFromBeforeTheUpgrade(t *testing.T) {
 	}
 }
 
-// Stored data opens whole, so the upgrade removes nothing that an earlier erasure has left.
+// An upgrade must preserve stored data, so it does not remove rows that an earlier erasure left behind.
 func TestErasure_isNotReappliedByTheUpgrade(t *testing.T) {
 	l := newLedgerAt(t, command.NinthLevel)
 	l.applyAsSCIMRequest(&command.CreateUser{ID: "ann", Source: directory.SourceSCIM, UserFields: personFields("marker1@acme.example", "marker", "Marker")}, "")
@@ -394,7 +396,7 @@ func TestErasure_isNotReappliedByTheUpgrade(t *testing.T) {
 	}
 }
 
-// Before level 10, the id of a person who was erased in a test copy counted for the original, too.
+// Before level 10, erasing a person in a test copy also marked their ID as erased in the original organization.
 func TestErasure_inEarlierTestCopyDoesNotAffectOriginal(t *testing.T) {
 	for _, level := range []uint64{command.NinthLevel, command.TenthLevel} {
 		l := newLedgerAt(t, command.NinthLevel)
@@ -415,7 +417,7 @@ func TestErasure_inEarlierTestCopyDoesNotAffectOriginal(t *testing.T) {
 	}
 }
 
-// The index of the sync log follows rows that lose their texts or age out.
+// The index of the sync log stays correct when rows lose their documents or expire.
 func TestErasure_worksAfterSyncLogRowsExpire(t *testing.T) {
 	l := newLedgerAt(t, command.TenthLevel)
 	for round := range 3 {

@@ -9,7 +9,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-// eventsAfter lists the events of the commands after a place, without those about records.
+// eventsAfter returns the events after a position, except those for creating or updating a user or group.
 func (l *ledger) eventsAfter(after directory.EventPosition) (list []string) {
 	for row := range l.fsm.View().Events(after) {
 		switch row.Kind {
@@ -21,7 +21,7 @@ func (l *ledger) eventsAfter(after directory.EventPosition) (list []string) {
 	return list
 }
 
-// Who comes into a group is told of all that follows, whether or not anybody had to be derived for that.
+// When users join a group, the feed reports all resulting changes, whether or not their access had to be derived again.
 func TestFeed_reportsEffectsOfJoiningAGroup(t *testing.T) {
 	type steps = []command.Payload
 	add := func(fields *command.GroupFields, users ...int) *command.UpdateGroup {

@@ -13,14 +13,14 @@ import (
 	"domicile/fsm/state"
 )
 
-// mirror is what an application knows of a region that reads its feed and nothing else. It believes every event.
+// A mirror is an application's copy of a region, built only from the feed. It applies every event without checking it.
 type mirror struct {
 	at        directory.EventPosition
-	users     map[string]string // "organization person": record and roles
+	users     map[string]string // "organization user" to record and roles
 	groups    map[string]string
-	members   map[string]string // "organization group person"
+	members   map[string]string // keyed by "organization group user"
 	teams     map[string]string
-	teamRoles map[string]string // "organization team person": the role
+	teamRoles map[string]string // "organization team user" to role
 
 	connections map[string]string
 }
@@ -32,7 +32,7 @@ func newMirror() *mirror {
 	}
 }
 
-// catchUp applies all events that are new in a view.
+// catchUp applies the events of v that the mirror has not seen yet.
 func (m *mirror) catchUp(t *testing.T, v *state.View) {
 	t.Helper()
 	for row := range v.Events(m.at) {
@@ -117,7 +117,7 @@ func formatMirrorRoles(role directory.RoleID, more []directory.RoleID) string {
 	return fmt.Sprint(role, more)
 }
 
-// mirrorFromView is what the mirror should hold.
+// mirrorFromView builds the expected mirror directly from a view.
 func mirrorFromView(v *state.View) *mirror {
 	m := newMirror()
 	for o := range v.Organizations() {
@@ -132,7 +132,7 @@ func mirrorFromView(v *state.View) *mirror {
 				m.members[organization+string(group.ID)+" "+string(id)] = ""
 			}
 		}
-		for group := range o.EffectiveGroupsFromName("") { // also deleted ones through which somebody is led
+		for group := range o.EffectiveGroupsFromName("") { // includes deleted groups that have restored members
 			if team, ok := o.Rules().TeamOf(group); ok {
 				m.teams[organization+string(team)] = group.DisplayName + o.ReferenceID(directory.ReferenceTeam, string(team))
 			}
@@ -143,7 +143,7 @@ func mirrorFromView(v *state.View) *mirror {
 			}
 		}
 		for user := range o.AllUsers() {
-			access := o.Access(user, 0) // what has ended counts until it is swept
+			access := o.Access(user, 0) // expired grants count until they are swept
 			m.users[organization+string(user.ID)] = formatMirrorUser(user, o.Phone(user.Number)) + o.ReferenceID(directory.ReferenceUser, string(user.ID)) +
 				" | " + formatMirrorRoles(access.Role, access.Roles)
 			for _, team := range access.Teams {
@@ -171,7 +171,8 @@ func (m *mirror) diff(want *mirror) string {
 	return ""
 }
 
-// A consumer that believes the feed knows at every moment what the region knows, also when snapshots are restored in between.
+// A consumer that applies the feed has the same data as the region after every entry, even if snapshots are restored in
+// between.
 func TestFeed_reproducesState(t *testing.T) {
 	for seed := range uint64(12) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
@@ -183,7 +184,7 @@ func TestFeed_reproducesState(t *testing.T) {
 				if f.View().Level() < command.FifthLevel {
 					continue
 				}
-				if m.at.Seq == 0 { // a snapshot to start from
+				if m.at.Seq == 0 { // start from a snapshot
 					m = mirrorFromView(f.View())
 					m.at = directory.EventPosition{Seq: f.View().Seq(), Ordinal: 1 << 31}
 					continue
@@ -225,8 +226,8 @@ func TestFeed_reportsTeamOfDeletedGroupWhenMappingsChange(t *testing.T) {
 	}
 }
 
-// What random histories seldom come to: places that an owner gives back and takes again, a group that takes another one's place, telephone
-// numbers, and people who are erased.
+// This test covers cases that random histories rarely reach: memberships that an owner restores and removes again, a
+// group that succeeds a deleted one, phone numbers, and erased users.
 func TestFeed_reproducesStateInRareCases(t *testing.T) {
 	l := newLedger(t)
 	l.do("", &command.RaiseLevel{Level: command.FifthLevel})
@@ -273,7 +274,8 @@ func TestFeed_reproducesStateInRareCases(t *testing.T) {
 	}
 }
 
-// A snapshot for applications needs nothing of what the writer notes: a node that has just started gives the same.
+// The snapshot for applications does not depend on the writer's in-memory change tracking, so a restarted node returns
+// the same one.
 func TestFeed_snapshotIsSameAfterRestart(t *testing.T) {
 	f, _ := newRandomRegion(t, 0, 100)
 	for restarted := range cloneViaSnapshot(t, f).View().Organizations() {

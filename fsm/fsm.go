@@ -16,42 +16,45 @@ import (
 	"domicile/fsm/wire"
 )
 
-// FSM is the replicated memory of one node. raft's FSM goroutine is its one writer; View, Index and Wait are safe for all.
+// FSM is the replicated state machine of one node. Raft's FSM goroutine is its only writer. View, Index and WaitSeq are
+// safe for concurrent use.
 type FSM struct {
 	identity state.Identity
 	halt     func(error)
 
-	// The writer's only.
+	// Accessed only by the writer.
 	state  *state.State
-	halted error // why nothing more is applied
+	halted error // if non-nil, the reason why no more entries are applied
 
 	view     atomic.Pointer[state.View]
-	index    atomic.Uint64 // raft index applied and published
-	restores atomic.Uint64 // how many snapshots were restored
+	index    atomic.Uint64 // last raft index that was applied and published
+	restores atomic.Uint64 // number of snapshots restored
 
 	mu      sync.Mutex
-	applied chan struct{} // closed and replaced at each publication
+	applied chan struct{} // closed and replaced whenever a view is published
 }
 
-// New makes an empty memory. halt is called, once at least, when the node must stop: an entry of another region or
-// cluster, of an unknown kind or a newer level, or a fault while applying. Nothing is applied after it.
+// New returns an empty FSM. The FSM calls halt, at least once, when the node must stop: if an entry belongs to another
+// region or cluster, has an unknown kind or needs a newer level, or if applying it panics. No entries are applied after
+// that.
 func New(identity state.Identity, halt func(error)) *FSM {
 	f := &FSM{identity: identity, halt: halt, state: state.New(identity), applied: make(chan struct{})}
 	f.view.Store(f.state.Publish())
 	return f
 }
 
-// View returns what this node has applied.
+// View returns an immutable view of the state that this node has applied.
 func (f *FSM) View() *state.View { return f.view.Load() }
 
-// Index returns the raft index of the newest entry applied since start, for cluster's own use and for metrics. Readers wait
-// for a seq instead: raft's own entries (no-ops, barriers) have an index but never come here.
+// Index returns the raft index of the last entry applied since the node started. It is meant for package cluster and
+// for metrics. Readers wait for a seq instead, because raft's internal entries (no-ops and barriers) have an index but
+// never reach the FSM.
 func (f *FSM) Index() uint64 { return f.index.Load() }
 
-// Restores counts the snapshots restored since start.
+// Restores returns the number of snapshots restored since the node started.
 func (f *FSM) Restores() uint64 { return f.restores.Load() }
 
-// WaitSeq returns once the command with this seq is applied and published, or when ctx ends.
+// WaitSeq blocks until the command with the given seq has been applied and published, or until ctx is done.
 func (f *FSM) WaitSeq(ctx context.Context, seq uint64) error {
 	for f.View().Seq() < seq {
 		f.mu.Lock()
@@ -78,18 +81,19 @@ func (f *FSM) publish(index uint64) {
 	f.mu.Unlock()
 }
 
-// Applied is what ApplyBatch answers for one entry: a result per command, in order, or why the node stops.
+// Applied is the response of ApplyBatch for one entry. It holds either one result per command, in order, or the error
+// that halted the node.
 type Applied struct {
 	Results  []command.Result
-	Checksum state.Checksum // of the ledger after the entry
+	Checksum state.Checksum // running checksum after the entry
 	Err      error
 }
 
 // Apply implements raft.FSM; it returns an Applied.
 func (f *FSM) Apply(log *raft.Log) any { return f.ApplyBatch([]*raft.Log{log})[0] }
 
-// ApplyBatch implements raft.BatchingFSM: it applies the entries in order and publishes one view for all of them. The
-// answer to each entry is an Applied.
+// ApplyBatch implements raft.BatchingFSM. It applies the entries in order and publishes one view for the whole batch.
+// The response for each entry is an Applied.
 func (f *FSM) ApplyBatch(logs []*raft.Log) []any {
 	responses := make([]any, len(logs))
 	for i, log := range logs {
@@ -107,14 +111,14 @@ func (f *FSM) ApplyBatch(logs []*raft.Log) []any {
 		}
 		responses[i] = Applied{Results: results, Checksum: f.state.Checksum(), Err: f.halted}
 	}
-	// What was applied before a halt is not published: the node is going down.
+	// After a halt the node is shutting down, so the entries applied earlier in the batch are not published.
 	if len(logs) > 0 && f.halted == nil {
 		f.publish(logs[len(logs)-1].Index)
 	}
 	return responses
 }
 
-// ErrForeign is an entry of another region or cluster.
+// ErrForeign is returned for an entry that belongs to another region or cluster.
 var ErrForeign = errors.New("entry belongs to another region or cluster")
 
 func (f *FSM) applyEntry(data []byte) (results []command.Result, err error) {
@@ -124,7 +128,7 @@ func (f *FSM) applyEntry(data []byte) (results []command.Result, err error) {
 		}
 	}()
 	if len(data) == 0 && f.state.Level() >= command.NinthLevel {
-		return nil, nil // It only marks an index at which nodes compare their data.
+		return nil, nil // An empty entry marks an index at which nodes compare their state.
 	}
 	entry, err := command.DecodeEntry(data)
 	if err != nil {
@@ -148,11 +152,12 @@ func (f *FSM) applyEntry(data []byte) (results []command.Result, err error) {
 	return results, nil
 }
 
-// snapshot is one frozen view on its way to disk.
+// snapshot is an immutable view that is waiting to be written to disk.
 type snapshot struct{ view *state.View }
 
-// Snapshot implements raft.FSM: it is a pointer copy, the streaming happens in Persist on another goroutine. A halted
-// memory gives none: raft would file it under an index that was never applied, and the next start would skip entries.
+// Snapshot implements raft.FSM. It only copies a pointer; Persist streams the data on another goroutine. A halted FSM
+// returns an error, because raft would store the snapshot under an index that was never applied, and the node would
+// skip entries on its next start.
 func (f *FSM) Snapshot() (raft.FSMSnapshot, error) {
 	if f.halted != nil {
 		return nil, f.halted
@@ -171,7 +176,8 @@ func (s snapshot) Persist(sink raft.SnapshotSink) error {
 // Release implements raft.FSMSnapshot.
 func (snapshot) Release() {}
 
-// Restore implements raft.FSM: it reads a snapshot of this region and cluster and replaces everything.
+// Restore implements raft.FSM. It replaces the entire state with a snapshot, which must belong to this region and
+// cluster.
 func (f *FSM) Restore(in io.ReadCloser) error {
 	if f.halted != nil {
 		return errors.Join(f.halted, in.Close())
@@ -186,8 +192,8 @@ func (f *FSM) Restore(in io.ReadCloser) error {
 	return in.Close()
 }
 
-// Verify reads a snapshot into a memory of its own and checks that its records agree with each other: for checking a
-// backup.
+// Verify reads a snapshot into a separate state and checks that its records are consistent. It is used to verify
+// backups.
 func Verify(in io.Reader, identity state.Identity) (*state.View, error) {
 	restored, err := state.Restore(in, identity, command.MaxLevel)
 	if err != nil {

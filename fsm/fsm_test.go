@@ -28,7 +28,8 @@ func TestHandlers_coverEveryKind(t *testing.T) {
 	}
 }
 
-// A request that comes twice is applied once and answered the same, on the node that applied it and on one restored since.
+// A repeated request is applied once and gets the same result, both on the node that applied it and on a node that was
+// restored afterward.
 func TestRetry_returnsFirstResult(t *testing.T) {
 	l := newLedger(t).withAcme(1)
 	first := l.command("acme", createUserCommand(1))
@@ -60,7 +61,7 @@ func TestRetry_returnsFirstResult(t *testing.T) {
 	}
 }
 
-// Twice in one entry is the case of a leader that batches a retry with its first try.
+// A command appears twice in one entry if the leader batches a retry together with the first attempt.
 func TestRetry_inSameEntryIsAppliedOnce(t *testing.T) {
 	l := newLedger(t).withAcme(0)
 	c := l.command("acme", createUserCommand(0))
@@ -92,7 +93,7 @@ func TestDeadline_isRejectedIfPastOrTooFarAhead(t *testing.T) {
 	}
 }
 
-// The stamp never goes back, whatever a new leader's clock says.
+// The ledger's time never moves backward, even if a new leader's clock is behind.
 func TestTimestamp_isMonotonic(t *testing.T) {
 	l := newLedger(t).withAcme(0)
 	l.now -= 5_000_000
@@ -128,7 +129,8 @@ func TestApplyBatch_haltsOnInvalidEntry(t *testing.T) {
 	}
 }
 
-// assertHalts feeds a batch of good, bad, good and wants the memory to stop at bad, for good.
+// assertHalts applies the batch (good, bad, good) and checks that the FSM halts permanently at bad, with an error that
+// contains want.
 func assertHalts(t *testing.T, f *FSM, good, bad []byte, want string) {
 	var halts []error
 	f.halt = func(err error) { halts = append(halts, err) }
@@ -157,7 +159,8 @@ func assertHalts(t *testing.T, f *FSM, good, bad []byte, want string) {
 	}
 }
 
-// Entries with flipped bits or a missing end never panic and never half-apply: they apply as a whole, or they halt.
+// A corrupted or truncated entry never causes a panic and is never partly applied. It is either applied in full or
+// halts the FSM.
 func TestApply_neverPartlyAppliesDamagedEntries(t *testing.T) {
 	h := recordHistory(t, 42, 30)
 	r := rand.New(rand.NewPCG(3, 4))
@@ -249,7 +252,7 @@ func (s *brokenSink) Write([]byte) (int, error) { return 0, s.err }
 
 func TestWaitSeq_returnsWhenAppliedOrCanceled(t *testing.T) {
 	l := newLedger(t)
-	const last = 12 // two commands of acme and ten users
+	const last = 12 // two commands to set up acme, and ten to create users
 	ctx, cancel := context.WithCancel(t.Context())
 	var reached, beyond sync.WaitGroup
 	for seq := range uint64(20) {

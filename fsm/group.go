@@ -81,7 +81,7 @@ func updateGroup(tx *txn, o *state.Organization, p *command.UpdateGroup) (comman
 	return tx.changedResult(old.Created), nil
 }
 
-// groupUpdateCause says why people lose something by an update of their group.
+// groupUpdateCause returns the cause to record for users who lose access through an update of their group.
 func groupUpdateCause(rules *directory.Rules, old, next *directory.Group) directory.LossStep {
 	cause := directory.LossStep{Cause: directory.LossLeft, Group: old.Number, GroupName: old.DisplayName}
 	if rules.HasAutoTeam(old) && !rules.HasAutoTeam(next) {
@@ -90,8 +90,8 @@ func groupUpdateCause(rules *directory.Rules, old, next *directory.Group) direct
 	return cause
 }
 
-// changeMembers applies the membership part of an update and reports whether anything came of it. A member that is both
-// removed and added stays as it was.
+// changeMembers applies the membership part of a group update and reports whether anything changed. A member that is
+// both removed and added keeps its existing membership.
 func (tx *txn) changeMembers(o *state.Organization, group directory.Number, mode command.MembersMode, change memberChange) bool {
 	remove := change.remove
 	switch mode {
@@ -118,7 +118,8 @@ func (tx *txn) changeMembers(o *state.Organization, group directory.Number, mode
 	return changed
 }
 
-// addMember is state's. An override that has no source now must not wake with the new one.
+// addMember adds a member to a group and reports whether it was new. It first deletes the member's stale overrides, so
+// that the new membership does not reactivate them.
 func (tx *txn) addMember(o *state.Organization, group, member directory.Number) bool {
 	if o.HasOverrides() && !o.IsMember(group, member) {
 		tx.state.DropStaleOverrides(o, member)
@@ -149,7 +150,8 @@ func deleteGroup(tx *txn, o *state.Organization, p *command.DeleteGroup) (comman
 	return tx.changedResult(group.Created), nil
 }
 
-// succeedFormerGroup puts a group in the place of the one that the identity provider deleted and makes again.
+// succeedFormerGroup makes group the successor of a deleted group with the same external ID. This preserves the group
+// mappings when the identity provider deletes a group and creates it again.
 func (tx *txn) succeedFormerGroup(o *state.Organization, group *directory.Group) {
 	if group.Source != directory.SourceSCIM || group.ExternalID == "" {
 		return
@@ -164,7 +166,8 @@ func (tx *txn) succeedFormerGroup(o *state.Organization, group *directory.Group)
 	}
 }
 
-// recordFormerGroup keeps the place of a deleted group for one that comes again.
+// recordFormerGroup remembers a deleted group so that a recreated group can succeed it. It also deletes the stale
+// overrides of the group's members.
 func (tx *txn) recordFormerGroup(o *state.Organization, group *directory.Group, members []directory.Number) {
 	for _, member := range members {
 		tx.state.DropStaleOverrides(o, member)
@@ -172,18 +175,19 @@ func (tx *txn) recordFormerGroup(o *state.Organization, group *directory.Group, 
 	if group.Source == directory.SourceSCIM && tx.state.Level() >= command.FourthLevel {
 		former := directory.FormerGroup{Group: *group, Deleted: tx.now, InUse: o.HasRestoredMembers(group.Number)}
 		former.Group.Attributes, former.Group.Modified, former.Group.Version = "", 0, 0
-		o.PutFormerGroup(&former, tx.now, func(old *directory.FormerGroup) bool { // its name is asked for
+		o.PutFormerGroup(&former, tx.now, func(old *directory.FormerGroup) bool { // keep groups whose names the mappings still display
 			return tx.state.Level() >= command.SixthLevel && old.Successor == 0 && o.Rules().Settings().ReferencesGroup(old.Group.Origin())
 		})
 	}
 }
 
-// membershipStart is when a membership that begins now began, for those who ask why.
+// membershipStart returns the start time of a new membership in Unix seconds, or 0 below level 4. The time is shown
+// when a user's access is explained.
 func (tx *txn) membershipStart() uint32 {
 	if tx.state.Level() < command.FourthLevel {
 		return 0
 	}
-	return uint32(tx.now / 1_000_000) //nolint:gosec // until 2106
+	return uint32(tx.now / 1_000_000) // fits until 2106
 }
 
 // touchGroup gives a group a new version without changing its fields.
@@ -193,14 +197,14 @@ func touchGroup(tx *txn, o *state.Organization, group *directory.Group) {
 	o.PutGroup(group, &next)
 }
 
-// memberChange is what a command does to the members of a group: add holds each number once and in order.
+// memberChange describes how a command changes the members of a group. add is sorted and has no duplicates.
 type memberChange struct {
 	add, remove []directory.Number
-	staged      *directory.StagedChange // used up by it; may be nil
+	staged      *directory.StagedChange // staged change that the command consumes, or nil
 }
 
-// resolveMemberChange finds the numbers that a command names itself and in its staged change. An unknown id to add is a refusal that
-// names it; what was staged and is gone since is left out.
+// resolveMemberChange resolves the members that a command lists, and merges them with those of its staged change. It
+// rejects an unknown ID in add and names it in the error. Staged members that have since been deleted are skipped.
 func resolveMemberChange(o *state.Organization, add, remove []directory.ResourceID, staged directory.ChangeID) (memberChange, *directory.Error) {
 	numbers, refusal := memberNumbers(o, add)
 	if refusal != nil {
@@ -223,13 +227,14 @@ func resolveMemberChange(o *state.Organization, add, remove []directory.Resource
 	return change, nil
 }
 
-// knownNumbers finds the numbers of those ids that there are.
+// knownNumbers returns the numbers for ids, skipping IDs that do not exist.
 func knownNumbers(o *state.Organization, ids []directory.ResourceID) []directory.Number {
 	numbers, _ := o.Numbers(ids)
 	return numbers
 }
 
-// memberNumbers finds the numbers of members by id, each once and in order; an unknown id is a refusal that names it.
+// memberNumbers returns the numbers for ids, sorted and without duplicates. It rejects an unknown ID and names it in
+// the error.
 func memberNumbers(o *state.Organization, ids []directory.ResourceID) ([]directory.Number, *directory.Error) {
 	numbers, unknown := o.Numbers(ids)
 	if len(unknown) > 0 {
@@ -239,8 +244,8 @@ func memberNumbers(o *state.Organization, ids []directory.ResourceID) ([]directo
 	return slices.Compact(numbers), nil
 }
 
-// checkGroupNameAvailable refuses a name that another group has. From the third level on two groups may share one if they are told
-// apart by externalId.
+// checkGroupNameAvailable rejects a display name that another group has. From level 3 on, two groups may share a name
+// if they have different externalId values.
 func checkGroupNameAvailable(tx *txn, o *state.Organization, f *command.GroupFields, id directory.ResourceID) *directory.Error {
 	for holder := range o.GroupsByName(f.DisplayNameKey) {
 		if holder.ID == id || tx.state.Level() >= command.ThirdLevel && holder.HasDifferentExternalID(f.ExternalID) {
@@ -251,7 +256,8 @@ func checkGroupNameAvailable(tx *txn, o *state.Organization, f *command.GroupFie
 	return nil
 }
 
-// newGroupRecord copies the texts, because those of the command share memory with its list of members, which may be long.
+// newGroupRecord builds a group from the fields of a command. It clones the strings, because they share a buffer with
+// the command's member list, which may be long.
 func newGroupRecord(tx *txn, id directory.ResourceID, f *command.GroupFields) *directory.Group {
 	return &directory.Group{
 		ID:          directory.ResourceID(strings.Clone(string(id))),

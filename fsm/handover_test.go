@@ -8,7 +8,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-// sortedTeamNames names the teams of a user, in the order of their names.
+// sortedTeamNames returns the names of a user's teams in sorted order.
 func (l *ledger) sortedTeamNames(id directory.ResourceID) []string {
 	l.Helper()
 	o := l.organization("acme")
@@ -24,8 +24,8 @@ func (l *ledger) sortedTeamNames(id directory.ResourceID) []string {
 	return names
 }
 
-// People who were taken from the identity provider keep what its groups gave them when the fourth level comes, also those who are
-// deleted then and restored later.
+// When the ledger reaches level 4, users who were converted to manual management keep the access that they had from
+// groups. This includes users who are deleted at that time and restored later.
 func TestRaiseLevel_keepsTeamsOfConvertedUsersAtLevelFour(t *testing.T) {
 	l := newLedger(t).withAcme(3)
 	for _, name := range []string{"design", "sales"} {

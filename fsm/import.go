@@ -9,7 +9,7 @@ import (
 	"domicile/fsm/state"
 )
 
-// importSteps are the kinds that an import is made of.
+// importSteps holds the handlers for the command kinds that an import may contain.
 var importSteps = map[command.Kind]applyFunc{
 	command.KindCreateOrganization: handler(createOrganization),
 	command.KindUpdateOrganization: orgHandler(updateOrganization),
@@ -57,8 +57,10 @@ func (tx *txn) applyImportStep(step command.Payload) (command.Result, *directory
 	return importSteps[step.Kind()](tx, step)
 }
 
-// checkImportConflicts refuses a new user who would be somebody's second self: one who comes with an id that another organization has imported, and one
-// of the identity provider's for whom an imported person waits. The service hands that person over instead.
+// checkImportConflicts rejects a new user who would duplicate an imported one. That is the case if an import uses an ID
+// that another organization has imported, or if the identity provider creates a user who matches an imported user that
+// it has not claimed yet. In the second case, the service hands the imported user over to the identity provider
+// instead.
 func (tx *txn) checkImportConflicts(o *state.Organization, p *command.CreateUser) *directory.Error {
 	if tx.importing && tx.state.ImportedAnywhere(p.ID) {
 		return directory.Errorf(directory.KindConflict, "id", "id %s is taken", p.ID)
@@ -72,7 +74,7 @@ func (tx *txn) checkImportConflicts(o *state.Organization, p *command.CreateUser
 	return nil
 }
 
-// recordImportedUser keeps that a new user came by an import.
+// recordImportedUser records that a new user was created by an import.
 func (tx *txn) recordImportedUser(o *state.Organization, user *directory.User) {
 	imported := &directory.Imported{
 		Organization: tx.organizationID, ID: directory.ResourceID(strings.Clone(string(user.ID))), AwaitsProvisioning: user.Source != directory.SourceSCIM,
@@ -83,7 +85,8 @@ func (tx *txn) recordImportedUser(o *state.Organization, user *directory.User) {
 	state.Imports.Put(o, imported)
 }
 
-// stopAwaitingProvider keeps the identity provider from claiming an imported person again after they are converted to manual management.
+// stopAwaitingProvider prevents the identity provider from claiming an imported user after the user has been converted
+// to manual management.
 func stopAwaitingProvider(o *state.Organization, id directory.ResourceID) {
 	if imported, ok := o.Imported(id); ok && imported.AwaitsProvisioning {
 		next := *imported

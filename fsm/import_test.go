@@ -28,7 +28,7 @@ func TestImport(t *testing.T) {
 		&command.UpdateGroup{ID: "group", Mode: command.MembersDelta, Add: []directory.ResourceID{userID(3)}},
 		&command.PutSCIMID{ID: "group", SCIMID: "1"},
 		&command.PutSCIMID{ID: userID(2), SCIMID: "1"},
-		&command.PutSCIMID{ID: userID(3), SCIMID: "1"}, // refused
+		&command.PutSCIMID{ID: userID(3), SCIMID: "1"}, // rejected
 		createInvitedUserCommand(4),
 	}})
 	o := l.organization("acme")

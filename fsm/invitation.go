@@ -10,8 +10,9 @@ import (
 	"domicile/fsm/state"
 )
 
-// findReplacedUsers returns who makes way for a new user: to one of the identity provider's, people who were invited and never came; to somebody who
-// is invited although the provider deactivated them, which an owner has to confirm, that earlier self.
+// findReplacedUsers returns the existing users that a new user replaces. A provisioned user replaces invited users who
+// never signed in. An invited user replaces a user of the same name whom the identity provider deactivated; an owner
+// must confirm this.
 func (tx *txn) findReplacedUsers(o *state.Organization, p *command.CreateUser) ([]*directory.User, *directory.Error) {
 	if tx.state.Level() < command.FourthLevel {
 		return nil, nil
@@ -33,7 +34,8 @@ func (tx *txn) findReplacedUsers(o *state.Organization, p *command.CreateUser) (
 	return nil, nil
 }
 
-// findInvitedUsers collects the people with an open invitation who have a folded user name or one of the addresses as theirs, each once.
+// findInvitedUsers returns, without duplicates, the users with a pending invitation whose folded user name is name or
+// one of addresses.
 func findInvitedUsers(o *state.Organization, name string, addresses []string) []*directory.User {
 	if state.Invitations.Count(o) == 0 {
 		return nil
@@ -43,7 +45,8 @@ func findInvitedUsers(o *state.Organization, name string, addresses []string) []
 	return slices.Collect(o.InvitedUsers(slices.Compact(names)...))
 }
 
-// recentDeprovisioning says what the identity provider did lately to somebody with an address; empty: nothing.
+// recentDeprovisioning returns "deactivated" or "deleted" if the identity provider recently did that to a user with the
+// given email address. Otherwise it returns "".
 func (tx *txn) recentDeprovisioning(o *state.Organization, address string) string {
 	since := tx.now - directory.ReinviteConfirmationPeriod
 	for user := range o.UsersByEmail(address) {
@@ -62,8 +65,9 @@ func (tx *txn) recentDeprovisioning(o *state.Organization, address string) strin
 	return ""
 }
 
-// supersedeUser removes somebody for a new user, who gets what an open invitation gave. The provider is trusted only for the organization's own domains:
-// another address may belong to somebody else, who must not become an owner this way.
+// supersedeUser removes old in favor of the new user next, who inherits the grants of old's pending invitation. The
+// owner role is inherited only for an address in the organization's own domains. The identity provider is not trusted
+// for other addresses, so it must not be able to create an owner by claiming one.
 func (tx *txn) supersedeUser(o *state.Organization, old, next *directory.User) {
 	inheritReferenceID(o, old, next)
 	invitation, invited := o.Invitation(old.ID)
@@ -86,7 +90,7 @@ func (tx *txn) supersedeUser(o *state.Organization, old, next *directory.User) {
 	tx.state.RemoveInvited(o, old, next)
 }
 
-// cancelInvitations ends those of a person whom the identity provider ended.
+// cancelInvitations removes the pending invitations of a user whom the identity provider deactivated or deleted.
 func (tx *txn) cancelInvitations(o *state.Organization, deprovisioned *directory.User) {
 	if deprovisioned.Source != directory.SourceSCIM {
 		return
@@ -96,7 +100,7 @@ func (tx *txn) cancelInvitations(o *state.Organization, deprovisioned *directory
 	}
 }
 
-// createInvitation opens the invitation of a new user.
+// createInvitation stores the invitation of a new user. It does nothing unless the user was invited.
 func (tx *txn) createInvitation(o *state.Organization, user *directory.User, expires directory.Time) {
 	if user.Source != directory.SourceInvited || tx.state.Level() < command.FourthLevel {
 		return
@@ -106,7 +110,7 @@ func (tx *txn) createInvitation(o *state.Organization, user *directory.User, exp
 	})
 }
 
-// invitationGrants finds the teams and roles that an invited person gets.
+// invitationGrants validates an invitation and returns the team memberships and roles that it grants.
 func (tx *txn) invitationGrants(o *state.Organization, p *command.Invitation) ([]*directory.Grant, *directory.Error) {
 	switch {
 	case p.Expires != 0 && p.Expires <= tx.now:

@@ -12,7 +12,7 @@ import (
 
 const minute = directory.Time(60_000_000)
 
-// newInvitationLedger returns an organization at the fourth level with two teams, whose domain is acme.example.
+// newInvitationLedger returns a ledger at level 4. Its organization has two teams and the domain acme.example.
 func newInvitationLedger(t *testing.T) *ledger {
 	l := newLedger(t).withAcme(0)
 	l.do("", &command.RaiseLevel{Level: command.FourthLevel})
@@ -22,21 +22,21 @@ func newInvitationLedger(t *testing.T) *ledger {
 	return l
 }
 
-// createUserWithEmail is somebody with an address as user name.
+// createUserWithEmail returns a command that creates a user whose user name is the email address.
 func createUserWithEmail(id directory.ResourceID, source directory.Source, address string, more ...string) *command.CreateUser {
 	return &command.CreateUser{ID: id, Source: source, UserFields: command.UserFields{
 		Active: true, UserName: address, UserNameKey: address, DisplayName: string(id), Emails: append([]string{address}, more...), Attributes: "{}",
 	}}
 }
 
-// invitationCommand is somebody who was invited to payments, for an hour.
+// invitationCommand returns a command that invites a user to the team payments. The invitation expires in an hour.
 func (l *ledger) invitationCommand(id directory.ResourceID, address string, grants ...command.Grant) *command.CreateUser {
 	p := createUserWithEmail(id, directory.SourceInvited, address)
 	p.Expires, p.Grants = l.now+60*minute, append(grants, command.Grant{Team: "payments", Role: directory.RoleAdministrator})
 	return p
 }
 
-// describeAccess lists what somebody may do.
+// describeAccess returns the user's organization role, followed by each team and the user's role in it.
 func (l *ledger) describeAccess(id directory.ResourceID) []string {
 	l.Helper()
 	o := l.organization("acme")
@@ -107,7 +107,7 @@ func TestInvitations_expiryRemovesOnlyUsersWhoDidNotAccept(t *testing.T) {
 	}
 }
 
-// Where more end at once than an entry sweeps, those who are left cannot come any more.
+// If more invitations expire at once than one entry sweeps, the remaining ones must already be unusable.
 func TestInvitations_expireBeforeTheyAreSwept(t *testing.T) {
 	l := newInvitationLedger(t)
 	for i := range 300 {
@@ -133,7 +133,7 @@ func TestInvitations_expireBeforeTheyAreSwept(t *testing.T) {
 	}
 }
 
-// A deleted person who is restored is still invited, and gone for good after the end.
+// A deleted user who is restored keeps the invitation. Once it has expired, the user cannot be restored.
 func TestInvitations_surviveDeleteAndRestore(t *testing.T) {
 	l := newInvitationLedger(t)
 	l.do("acme", l.invitationCommand("ada", "ada@acme.example"))
@@ -212,7 +212,7 @@ func TestSendInvitation(t *testing.T) {
 	l.mustReject("acme", &command.SendInvitation{ID: "ada"}, directory.KindConflict)
 }
 
-// The identity provider's user takes the place of a person who never came, and gets what they were given.
+// A provisioned user replaces a matching invited user who has not accepted yet, and inherits that user's grants.
 func TestInvitations_areReplacedByProvisionedUser(t *testing.T) {
 	owner := command.Grant{Role: directory.RoleOwner}
 	for name, test := range map[string]struct {
@@ -258,11 +258,12 @@ func TestInvitations_areReplacedOnlyWhileOpen(t *testing.T) {
 	}
 }
 
-// What the provider ended is begun again by an owner only, and without what was before.
+// Inviting a user whom the identity provider deactivated or deleted requires an owner's confirmation, and does not
+// bring back the earlier grants.
 func TestInvitations_needConfirmationAfterDeprovisioning(t *testing.T) {
 	for name, test := range map[string]struct {
 		deprovision    func(l *ledger)
-		forgottenAfter directory.Time // how long after it an owner is not asked any more; 0: always
+		forgottenAfter directory.Time // delay after which no confirmation is needed; 0 tests the confirmation instead
 	}{
 		"deactivated": {func(l *ledger) {
 			inactive := createUserWithEmail("", 0, "ada@acme.example", "lovelace@acme.example").UserFields
@@ -276,7 +277,7 @@ func TestInvitations_needConfirmationAfterDeprovisioning(t *testing.T) {
 			l.do("acme", createUserWithEmail("ada", directory.SourceSCIM, "ada@acme.example", "lovelace@acme.example"))
 			l.do("acme", &command.ChangeGrants{Put: []command.Grant{{User: "ada", Team: "support", Role: directory.RoleMember}}})
 			l.do("acme", l.invitationCommand("other", "lovelace@acme.example"))
-			l.mustReject("acme", l.invitationCommand("again", "ada@acme.example"), directory.KindConflict) // she is there
+			l.mustReject("acme", l.invitationCommand("again", "ada@acme.example"), directory.KindConflict) // the user still exists
 			test.deprovision(l)
 			l.wantAccess("other")
 			reinvite := l.invitationCommand("again", "ada@acme.example")
@@ -299,7 +300,8 @@ func TestInvitations_needConfirmationAfterDeprovisioning(t *testing.T) {
 	}
 }
 
-// A ledger of an older level knows no invitations: names stay taken, and nobody goes.
+// Users invited below level 4 have no invitation record, so a provisioned user does not replace them and their names
+// stay taken.
 func TestInvitations_doNotExistBelowLevel4(t *testing.T) {
 	l := newLedger(t).withAcme(0)
 	l.do("acme", createUserWithEmail("ada", directory.SourceInvited, "ada@acme.example"))

@@ -19,7 +19,7 @@ func createKey(tx *txn, p *command.CreateKey) (command.Result, *directory.Error)
 	if _, ok := tx.state.Organization(key.Organization); !ok && key.Organization != "" {
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no organization %q", key.Organization)
 	}
-	// A request that was under way when its key was revoked must not leave a successor behind.
+	// A request that was in flight when its API key was revoked must not be able to create another key.
 	if strings.HasPrefix(tx.actor, directory.ActorKeyPrefix) && tx.state.Level() >= command.TenthLevel {
 		if _, exists := tx.state.KeyOfActor(key.Organization, tx.actor); !exists {
 			return command.Result{}, directory.Errorf(directory.KindUnauthenticated, "", "the key of this request was revoked")
@@ -81,7 +81,7 @@ func deleteKey(tx *txn, p *command.DeleteKey) (command.Result, *directory.Error)
 	return tx.changedResult(key.Created), nil
 }
 
-// touchKey notes one use of a key, as touchToken does of a token.
+// touchKey is like touchToken, but records the use of an API key.
 func touchKey(tx *txn, use *command.TokenUse) bool {
 	key, ok := tx.state.Key(use.Organization, directory.KeyID(use.ID))
 	at := min(use.At, tx.now)
@@ -94,7 +94,8 @@ func touchKey(tx *txn, use *command.TokenUse) bool {
 	return true
 }
 
-// recordKeyCreators stores the creators of existing keys while the keys in between still exist.
+// recordKeyCreators stores the chain of creators in each existing API key. It runs when the ledger reaches level 10,
+// before any more of the intermediate keys are deleted.
 func (tx *txn) recordKeyCreators() {
 	for _, key := range slices.Collect(tx.state.AllKeys()) {
 		next := *key
@@ -103,7 +104,7 @@ func (tx *txn) recordKeyCreators() {
 	}
 }
 
-// auditKeyCreator adds to the audit row the person behind the key that sent the command, if a key did.
+// auditKeyCreator adds the original creator of the API key to the audit row, if the command was sent with an API key.
 func (tx *txn) auditKeyCreator() {
 	if key, ok := tx.state.KeyOfActor(tx.organizationID, tx.actor); ok && tx.state.Level() >= command.TenthLevel {
 		tx.auditRow.Changes = append(tx.auditRow.Changes, directory.AuditChange{Field: "key_created_by", New: tx.state.CreatorsOf(key)[0]})

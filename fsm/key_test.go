@@ -8,10 +8,11 @@ import (
 	"domicile/fsm/directory"
 )
 
-// hour is an hour of the ledger's.
+// hour is one hour in ledger time, which counts microseconds.
 const hour = directory.Time(3_600_000_000)
 
-// newKeyCommand makes a key of some kind with this number's hash, that ends an hour after the ledger's time.
+// newKeyCommand returns a command that creates a key of the given kind. The hash is derived from n, and the key expires
+// in an hour.
 func (l *ledger) newKeyCommand(id directory.KeyID, n int, kind directory.KeyKind) *command.CreateKey {
 	return &command.CreateKey{ID: id, Hash: testHash(n), For: kind, KeyFields: directory.KeyFields{
 		Name: "n", Hint: "h", Rights: []string{"people:read"}, Expires: l.fsm.View().At() + hour,
@@ -25,7 +26,7 @@ func TestKeys(t *testing.T) {
 	l.mustReject("acme", l.newKeyCommand("b", 1, directory.KeyAPI), directory.KindConflict)
 	l.mustReject("acme", l.newKeyCommand("a", 2, directory.KeyAPI), directory.KindConflict)
 	l.mustReject("nowhere", l.newKeyCommand("b", 2, directory.KeyAPI), directory.KindNotFound)
-	l.do("", l.newKeyCommand("a", 3, directory.KeyAPI)) // the region's own have names of their own
+	l.do("", l.newKeyCommand("a", 3, directory.KeyAPI)) // the region's keys have a separate namespace
 
 	for change, modify := range map[string]func(*command.CreateKey){
 		"no right":          func(k *command.CreateKey) { k.Rights = nil },
@@ -61,7 +62,7 @@ func TestKeys(t *testing.T) {
 	l.check()
 }
 
-// A link opens the console once, a set-up link as often as its guest comes.
+// A console link can be opened only once. A setup link can be opened any number of times.
 func TestOpenKey_onlySetupLinksAreReusable(t *testing.T) {
 	l := newLedger(t).withAcme(0)
 	l.do("", &command.RaiseLevel{Level: command.FifthLevel})
@@ -83,7 +84,7 @@ func TestOpenKey_onlySetupLinksAreReusable(t *testing.T) {
 	l.mustReject("acme", &command.OpenKey{ID: "program", Expires: end}, directory.KindNotFound)
 }
 
-// One too many is refused; expired keys do not count.
+// A key beyond the limit is rejected. Expired keys do not count toward the limit.
 func TestKeys_bounded(t *testing.T) {
 	l := newLedger(t).withAcme(0)
 	l.do("", &command.RaiseLevel{Level: command.FifthLevel})

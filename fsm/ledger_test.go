@@ -10,7 +10,7 @@ import (
 	"domicile/fsm/state"
 )
 
-// ledger is an FSM under test that is written command by command.
+// ledger wraps an FSM so that a test can apply commands one at a time.
 type ledger struct {
 	testing.TB
 	fsm   *FSM
@@ -20,7 +20,7 @@ type ledger struct {
 
 func newLedger(t testing.TB) *ledger { return &ledger{TB: t, fsm: newFSM(t), now: testEpoch} }
 
-// command stamps a fresh request id and a deadline in ten seconds.
+// command wraps p in a command with a new request ID and a deadline ten seconds from now.
 func (l *ledger) command(org directory.OrganizationID, p command.Payload) command.Command {
 	l.index++
 	c := command.Command{Deadline: l.now + 10_000_000, Organization: org, Actor: "operator", Payload: p}
@@ -28,7 +28,7 @@ func (l *ledger) command(org directory.OrganizationID, p command.Payload) comman
 	return c
 }
 
-// send applies one entry with the commands.
+// send applies the commands as a single log entry.
 func (l *ledger) send(commands ...command.Command) []command.Result {
 	l.Helper()
 	return apply(l, l.fsm, l.index, l.encode(commands...))
@@ -52,7 +52,7 @@ func (l *ledger) do(org directory.OrganizationID, p command.Payload) command.Res
 	return r
 }
 
-// mustReject applies a command that must be refused so.
+// mustReject applies a command that must be rejected with an error of the given kind.
 func (l *ledger) mustReject(org directory.OrganizationID, p command.Payload, kind directory.Kind) {
 	l.Helper()
 	before := l.fsm.View()
@@ -77,7 +77,7 @@ func (l *ledger) organization(org directory.OrganizationID) *state.Organization 
 	return o
 }
 
-// withAcme makes an organization with a connection and n active users user-0, user-1, …
+// withAcme creates the organization acme with a connection and n active users (user-0, user-1, …), and returns l.
 func (l *ledger) withAcme(n int) *ledger {
 	l.do("acme", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{
 		Slug: "acme", Name: "Acme", Domains: []string{"acme.example"}, Profile: directory.ProfileInterop,
@@ -105,7 +105,7 @@ func testUserFields(i int, active bool) command.UserFields {
 	}
 }
 
-// signInCommand makes a sign-in of user i whose session and sign-in transaction have the number n.
+// signInCommand returns a command that signs in user i. The session and the sign-in transaction are derived from n.
 func (l *ledger) signInCommand(i, n int) *command.OpenSession {
 	connection, _ := l.organization("acme").Connection("connection")
 	return &command.OpenSession{

@@ -10,8 +10,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// retainDeletedUser keeps a user that was just deleted, with the groups that it was in, for as long as the organization's policy
-// says.
+// retainDeletedUser stores a deleted user and their group memberships for as long as the organization's delete policy
+// requires.
 func retainDeletedUser(tx *txn, o *state.Organization, user *directory.User, groups []directory.Number) {
 	deleted := &directory.DeletedUser{
 		Organization: tx.organizationID, User: user, Groups: groups, Seq: tx.seq,
@@ -79,7 +79,7 @@ func convertUsers(tx *txn, o *state.Organization, p *command.ConvertUsers) (comm
 	return tx.changedResult(tx.now), nil
 }
 
-// validateConversion refuses people who are not there, or are the root user, and sources that nobody is given to.
+// validateConversion rejects unknown users, the root user, and a source that users cannot be converted to.
 func validateConversion(o *state.Organization, ids []directory.ResourceID, to directory.Source) *directory.Error {
 	if len(ids) > directory.MaxConvert {
 		return directory.Errorf(directory.KindTooLarge, "ids", "at most %d users at a time", directory.MaxConvert)
@@ -99,7 +99,8 @@ func validateConversion(o *state.Organization, ids []directory.ResourceID, to di
 	return nil
 }
 
-// changeUserSource gives people another source, and counts those who had another one. What groups give them is handed over, or back.
+// changeUserSource sets the source of the given users and returns how many of them changed. When a user leaves the
+// identity provider's management, access from groups becomes grants. When the user returns, those grants are removed.
 func (tx *txn) changeUserSource(o *state.Organization, ids []directory.ResourceID, to directory.Source) int {
 	converted := 0
 	for _, id := range ids {
@@ -111,7 +112,7 @@ func (tx *txn) changeUserSource(o *state.Organization, ids []directory.ResourceI
 		next.Source, next.Modified, next.Version = to, tx.now, tx.seq
 		if tx.state.Level() >= command.FourthLevel && user.Source == directory.SourceSCIM {
 			tx.convertGroupAccess(o, user)
-			o.RemoveRestoredFromLoss(0, user.Number) // they are among what was handed over
+			o.RemoveRestoredFromLoss(0, user.Number) // restored memberships were converted to grants too
 		}
 		if to == directory.SourceSCIM {
 			tx.dropUnverifiedLinks(o, user)
@@ -124,7 +125,7 @@ func (tx *txn) changeUserSource(o *state.Organization, ids []directory.ResourceI
 		tx.state.DropInvitation(o, user.ID)
 		stopAwaitingProvider(o, user.ID)
 		tx.releaseFormerNames(o, user)
-		touchGroupsOf(tx, o, user.Number) // SCIM shows only members of its own
+		touchGroupsOf(tx, o, user.Number) // SCIM lists only provisioned members, so the groups change too
 		converted++
 	}
 	return converted
@@ -160,7 +161,7 @@ func applyRename(tx *txn, rename directory.Rename) *directory.User {
 	return &user
 }
 
-// renameCollisionError refuses a renaming; it names some of the collisions.
+// renameCollisionError returns the refusal for a rename with collisions. The message lists the first few of them.
 func renameCollisionError(collisions []directory.RenameCollision) *directory.Error {
 	const maxListed = 5
 	var list []string

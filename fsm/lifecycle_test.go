@@ -35,10 +35,10 @@ func TestRestoreUser(t *testing.T) {
 	l.fsm = cloneViaSnapshot(t, l.fsm)
 
 	taken := createUserCommand(0)
-	l.mustReject("acme", taken, directory.KindConflict) // the id stays taken
+	l.mustReject("acme", taken, directory.KindConflict) // the ID stays taken
 	taken.ID = "other"
 	l.do("acme", taken)
-	l.mustReject("acme", &command.RestoreUser{ID: userID(0)}, directory.KindConflict) // the name is taken meanwhile
+	l.mustReject("acme", &command.RestoreUser{ID: userID(0)}, directory.KindConflict) // another user has taken the name
 	l.do("acme", &command.DeleteUser{ID: "other", Erase: true})
 	if _, ok := l.organization("acme").DeletedUser("other"); ok {
 		t.Error("an erased user was kept")
@@ -59,7 +59,7 @@ func TestRestoreUser(t *testing.T) {
 		t.Errorf("the group is at version %d, want %d", g.Version, restored.Seq)
 	}
 	l.mustReject("acme", &command.RestoreUser{ID: userID(0)}, directory.KindNotFound)
-	l.do("acme", l.signInCommand(0, 1)) // the identity is not tied any more: it is tied again
+	l.do("acme", l.signInCommand(0, 1)) // the deletion unlinked the identity, so this sign-in links it again
 }
 
 func TestEraseUser(t *testing.T) {
@@ -71,7 +71,7 @@ func TestEraseUser(t *testing.T) {
 	l.do("acme", createUserCommand(0))
 }
 
-// Deleted users go after their time, unless the organization's policy is to keep them.
+// Deleted users are removed after the retention period, unless the organization's policy is to keep them.
 func TestDeletedUsers_expire(t *testing.T) {
 	for policy, want := range map[directory.DeletePolicy]int{directory.PolicyDelete: 0, directory.PolicyDeactivate: 1} {
 		l := newLedger(t).withAcme(1)
@@ -123,7 +123,7 @@ func TestConvertUsers_rules(t *testing.T) {
 	}
 }
 
-// createNamedUser makes a user whose document says its name.
+// createNamedUser returns a command that creates a user whose SCIM document contains the user name.
 func createNamedUser(id directory.ResourceID, name string, emails ...string) *command.CreateUser {
 	return &command.CreateUser{ID: id, Source: directory.SourceSCIM, UserFields: command.UserFields{
 		Active: true, UserName: name, UserNameKey: strings.ToLower(name), ExternalID: "ext", DisplayName: "Name", Emails: emails,

@@ -9,10 +9,11 @@ import (
 	"domicile/fsm/state"
 )
 
-// This file records what a command takes away from people, so that an owner can restore it, and raises the alarm if it is much at once. It
-// never refuses the command.
+// This file records the access that a command removes from users, so that an owner can restore it, and sends an alert
+// if many users are affected at once. It never rejects a command.
 
-// recordProviderLoss records what the identity provider takes from people: their membership of a group, or their account (see directory.LossFact).
+// recordProviderLoss records that the identity provider removed users from a group, or deactivated or deleted them.
+// target is a group number or one of the special values described at directory.LossFact.
 func (tx *txn) recordProviderLoss(o *state.Organization, cause directory.LossStep, target directory.Number, users ...*directory.User) {
 	if !tx.isFromProvider() || len(users) == 0 {
 		return
@@ -23,7 +24,8 @@ func (tx *txn) recordProviderLoss(o *state.Organization, cause directory.LossSte
 	}
 }
 
-// recordMembershipLoss is lose for the members of a group. It leaves out people for whom groups do not count.
+// recordMembershipLoss calls recordProviderLoss for the members that were removed from a group. It skips users who get
+// no access from groups.
 func (tx *txn) recordMembershipLoss(o *state.Organization, group directory.Number, members []directory.Number) {
 	if !tx.isFromProvider() {
 		return
@@ -44,14 +46,14 @@ func (tx *txn) recordMembershipLoss(o *state.Organization, group directory.Numbe
 	tx.recordProviderLoss(o, cause, group, users...)
 }
 
-// isFromProvider reports whether the identity provider sent the command. Before the fourth level it is always false.
+// isFromProvider reports whether the identity provider sent the command. It always returns false below level 4.
 func (tx *txn) isFromProvider() bool {
 	return tx.state.Level() >= command.FourthLevel && directory.IsProviderActor(tx.actor)
 }
 
-// appendToLoss adds a step to the actor's open loss, or to a new one. All users lose the same.
+// appendToLoss adds a step to the actor's open loss, or starts a new loss. All of the users lose the same thing.
 func (tx *txn) appendToLoss(o *state.Organization, step directory.LossStep, target directory.Number, users []*directory.User) {
-	o.SweepLosses(len(users)+64, tx.now) // the work is bounded by the size of the command
+	o.SweepLosses(len(users)+64, tx.now) // limit the sweep in proportion to the size of the command
 	loss := directory.Loss{Seq: tx.seq, Begun: tx.now, Actor: tx.actor}
 	if open, ok := o.OpenLoss(tx.now, tx.actor); ok {
 		loss = *open
@@ -64,7 +66,7 @@ func (tx *txn) appendToLoss(o *state.Organization, step directory.LossStep, targ
 	for _, user := range users {
 		fact := directory.LossFact{User: user.Number, Group: target, Step: step.Number}
 		o.AddLossFact(&loss, fact)
-		if !loss.Notified && user.Active && !(fact.IsMembership() && o.Rules().Settings().Waiting) { // the others had no access by it
+		if !loss.Notified && user.Active && !(fact.IsMembership() && o.Rules().Settings().Waiting) { // count only users who really lose access
 			o.AddRecentLoss(user.Number, target == directory.LostAccount, tx.now)
 		}
 	}
@@ -74,12 +76,13 @@ func (tx *txn) appendToLoss(o *state.Organization, step directory.LossStep, targ
 	}
 }
 
-// alertOnMassLoss mails owner and operator if too many people lost something lately. These people are not counted again.
+// alertOnMassLoss emails the owner and the operator if too many users have recently lost access. Those users do not
+// count toward the next alert.
 func (tx *txn) alertOnMassLoss(o *state.Organization, loss *directory.Loss) {
 	guard := o.Rules().Settings().Guard.WithDefaults()
 	affected, deleted := o.CountRecentLosses(tx.now - guard.Window)
 	total := o.UserCount(directory.SourceSCIM) + deleted
-	if !directory.IsProviderActor(loss.Actor) { // a person can also take access from people who were not provisioned
+	if !directory.IsProviderActor(loss.Actor) { // a manual change can also affect users who were not provisioned
 		total += o.UserCount(directory.SourceInvited) + o.UserCount(directory.SourceJIT)
 	}
 	if !guard.IsExceeded(affected, total) {

@@ -8,7 +8,7 @@ import (
 	"domicile/fsm/state"
 )
 
-// doAsProvider applies a command as the organization's identity provider.
+// doAsProvider applies a command on behalf of the organization's identity provider.
 func (l *ledger) doAsProvider(p command.Payload) {
 	l.Helper()
 	c := l.command("acme", p)
@@ -18,7 +18,7 @@ func (l *ledger) doAsProvider(p command.Payload) {
 	}
 }
 
-// newLossLedger is acme with n people in group "staff", at the fourth level.
+// newLossLedger returns a ledger at level 4 in which acme has n users, all in the group "staff".
 func newLossLedger(t *testing.T, n int) *ledger {
 	l := newLedger(t)
 	l.do("", &command.RaiseLevel{Level: command.FourthLevel})
@@ -58,7 +58,7 @@ func (l *ledger) lossEmailCount() (n int) {
 	return n
 }
 
-// teamCount counts somebody's teams, after the memory was restored from a snapshot.
+// teamCount restores the FSM from a snapshot and then returns the number of teams that user i is in.
 func (l *ledger) teamCount(i int) int {
 	l.Helper()
 	before := l.fsm.View().Digest()
@@ -71,7 +71,8 @@ func (l *ledger) teamCount(i int) int {
 	return len(o.Access(user, l.now).Teams)
 }
 
-// Count and percent together, within the window; one mail about each loss.
+// The guard sends one email per loss, and only if both the count and the percentage threshold are exceeded within its
+// time window.
 func TestGuard_notifiesOncePerLoss(t *testing.T) {
 	l := newLossLedger(t, 50)
 	for i := range 10 {
@@ -95,13 +96,14 @@ func TestGuard_notifiesOncePerLoss(t *testing.T) {
 		t.Error("told of what came slowly")
 	}
 	l = newLossLedger(t, 50)
-	l.do("acme", &command.DeleteGroup{ID: "staff"}) // by a person
+	l.do("acme", &command.DeleteGroup{ID: "staff"}) // by the operator, not the identity provider
 	if _, lost := newestLoss(l.organization("acme")); lost || l.lossEmailCount() != 0 {
 		t.Error("what a person did is a loss")
 	}
 }
 
-// A restored membership stands beside the provider's facts, also when the group is gone, until the provider adds the person again.
+// A restored membership is stored separately from the identity provider's data. It applies even if the group was
+// deleted, until the identity provider adds the user again.
 func TestRestoreLoss(t *testing.T) {
 	l := newLossLedger(t, 3)
 	l.doAsProvider(&command.DeleteGroup{ID: "staff"})
@@ -121,7 +123,7 @@ func TestRestoreLoss(t *testing.T) {
 	if l.teamCount(0) != 1 || l.teamCount(1) != 1 {
 		t.Error("what was restored does not count")
 	}
-	group := createStaffGroup("staff-2", 1) // with the first person only
+	group := createStaffGroup("staff-2", 1) // contains only the first user
 	l.doAsProvider(group)
 	o := l.organization("acme")
 	found, _ := o.Group("staff-2")

@@ -9,10 +9,12 @@ import (
 	"domicile/fsm/state"
 )
 
-// This file finds the losses that follow from a command, such as a changed mapping or a renamed group. The feed compares access before and after
-// every command, so a new cause needs no code here, only a text in directory.LossFormats.
+// This file finds the losses that a command causes indirectly, for example by changing a group mapping or renaming a
+// group. The feed compares access before and after every command, so a new cause needs no code here, only a description
+// in directory.LossFormats.
 
-// recordAccessLoss records the teams and roles that people lost by a command. It skips the people whom lose has recorded.
+// recordAccessLoss records the teams and roles that users lost through a command. It skips users that
+// recordProviderLoss has already recorded.
 func (tx *txn) recordAccessLoss(p command.Payload, reductions []feed.AccessReduction) {
 	if _, ends := p.(*command.EndRestored); ends || len(reductions) == 0 || tx.state.Level() < command.SixthLevel {
 		return
@@ -21,7 +23,7 @@ func (tx *txn) recordAccessLoss(p command.Payload, reductions []feed.AccessReduc
 	for len(reductions) > 0 {
 		o := reductions[0].Organization
 		finder := lossCauseFinder{tx: tx, o: o, payload: p}
-		var steps []directory.LossStep // in the order in which they are met
+		var steps []directory.LossStep // in order of first occurrence
 		users := make(map[directory.LossStep][]*directory.User)
 		for ; len(reductions) > 0 && reductions[0].Organization == o; reductions = reductions[1:] {
 			user := reductions[0].User
@@ -42,7 +44,7 @@ func (tx *txn) recordAccessLoss(p command.Payload, reductions []feed.AccessReduc
 	}
 }
 
-// lostTeamsAndRoles lists the teams and roles that somebody lost.
+// lostTeamsAndRoles returns the teams and roles that one user lost.
 func lostTeamsAndRoles(reduction *feed.AccessReduction) (lost []directory.LossStep) {
 	if reduction.Role != "" {
 		lost = append(lost, directory.LossStep{Role: reduction.Role})
@@ -56,12 +58,12 @@ func lostTeamsAndRoles(reduction *feed.AccessReduction) (lost []directory.LossSt
 	return lost
 }
 
-// lossCauseFinder finds out why people lose a team or a role.
+// A lossCauseFinder determines why users lost a team or a role.
 type lossCauseFinder struct {
 	tx      *txn
 	o       *state.Organization
 	payload command.Payload
-	before  *directory.Rules // where the rules changed
+	before  *directory.Rules // previous group mappings, built on first use
 }
 
 func (c *lossCauseFinder) find(user *directory.User, lost directory.LossStep) directory.LossStep {
@@ -78,7 +80,8 @@ func (c *lossCauseFinder) find(user *directory.User, lost directory.LossStep) di
 	return cause
 }
 
-// findInMappings finds the group that gave the team or role under the previous rules.
+// findInMappings determines the cause of a loss after a change of the group mappings. It looks for the group that
+// provided the team or role under the previous mappings.
 func (c *lossCauseFinder) findInMappings(user *directory.User, lost *directory.LossStep) (cause directory.LossStep) {
 	if c.before == nil {
 		before := c.o.AccessHistory()

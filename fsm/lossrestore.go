@@ -10,10 +10,11 @@ import (
 	"domicile/fsm/state"
 )
 
-// This file restores what people lost, and ends that again. A lost membership comes back as a restored membership, and a lost team or role as
-// a grant. Neither changes what the identity provider has sent.
+// This file restores lost access and undoes such restores. A lost group membership comes back as a restored membership,
+// and a lost team or role as a grant. Neither changes the data that the identity provider has sent.
 
-// restoreLoss skips deactivated and deleted people, and what the provider gave again. Restoring the same twice changes nothing.
+// restoreLoss restores the access that users lost. It skips deactivated and deleted users, and access that the identity
+// provider has since given back. Repeating the command changes nothing.
 func restoreLoss(tx *txn, o *state.Organization, p *command.RestoreLoss) (command.Result, *directory.Error) {
 	loss, refusal := findLoss(o, p.Loss, p.Users)
 	if refusal != nil {
@@ -32,10 +33,10 @@ func restoreLoss(tx *txn, o *state.Organization, p *command.RestoreLoss) (comman
 	changed := false
 	for _, membership := range memberships {
 		if _, ok := o.RestoreTarget(membership); !ok && tx.state.Level() >= command.SixthLevel {
-			continue // this loop has restored it, or another group in the same place
+			continue // already restored by this loop, possibly through an equivalent group
 		}
 		changed = true
-		tx.state.DropStaleOverrides(o, membership.User) // an override without effect must not come back with the membership
+		tx.state.DropStaleOverrides(o, membership.User) // the restored membership must not reactivate a stale override
 		o.RestoreMembership(loss.Seq, membership.User, membership.Group, tx.membershipStart())
 	}
 	for _, fact := range grants {
@@ -49,7 +50,8 @@ func restoreLoss(tx *txn, o *state.Organization, p *command.RestoreLoss) (comman
 	return tx.changedResult(loss.Begun), nil
 }
 
-// findRestorable finds what a command restores: memberships of groups, and teams and roles to give back as grants.
+// findRestorable returns the group memberships that a command restores, and the teams and roles that it restores as
+// grants.
 func findRestorable(o *state.Organization, loss *directory.Loss, p *command.RestoreLoss) (memberships, grants []directory.LossFact) {
 	for _, id := range p.Users {
 		user, ok := o.User(id)
@@ -71,7 +73,8 @@ func findRestorable(o *state.Organization, loss *directory.Loss, p *command.Rest
 	return memberships, grants
 }
 
-// restoreAsGrant gives somebody a lost team or role as a grant, and reports whether it was missing and could be given.
+// restoreAsGrant gives a lost team or role back to a user as a grant. It returns false if the user already has that
+// access or it cannot be granted.
 func (tx *txn) restoreAsGrant(o *state.Organization, loss *directory.Loss, fact directory.LossFact) bool {
 	step, ok := o.LossStep(loss.Seq, fact.Step)
 	user, userExists := o.UserByNumber(fact.User)
@@ -124,10 +127,11 @@ func endRestored(tx *txn, o *state.Organization, p *command.EndRestored) (comman
 	return tx.changedResult(loss.Begun), nil
 }
 
-// dropRedundantRestoredGrants drops a grant that gave something back once a group gives the same, so that the access ends when the group takes it.
+// dropRedundantRestoredGrants deletes a restored grant once a group provides the same access, so that the access ends
+// when the group stops providing it.
 func (tx *txn) dropRedundantRestoredGrants() {
 	if o, ok := tx.state.Organization(tx.organizationID); !ok || !o.HasRestoredGrants() {
-		return // as nearly always
+		return // the common case
 	}
 	for _, o := range tx.state.ChangedOrganizations() {
 		for _, number := range slices.Sorted(maps.Keys(o.Changes().People)) {
@@ -139,7 +143,7 @@ func (tx *txn) dropRedundantRestoredGrants() {
 	}
 }
 
-// isCoveredByGroup reports whether a group gives somebody what a grant does, or more.
+// isCoveredByGroup reports whether a group gives the user at least the access that grant does.
 func isCoveredByGroup(access *directory.Access, grant *directory.Grant) bool {
 	covers := func(reason directory.Reason) bool {
 		return reason.Kind == directory.ReasonGroup && (reason.Role == grant.Role || grant.Role.Rank() > 0 && reason.Role.Rank() > grant.Role.Rank())

@@ -8,7 +8,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// enqueueMessage leaves something to be delivered; position and time are the command's, and the organization where none is named. An import mails nobody.
+// enqueueMessage adds a message to the outbox. The message gets the command's position and time and, unless it names
+// one, the command's organization. Imports send no messages.
 func (tx *txn) enqueueMessage(m directory.Message) {
 	if tx.importing {
 		return
@@ -30,14 +31,15 @@ func ackMessages(tx *txn, p *command.AckMessages) (command.Result, *directory.Er
 	return command.Result{Changed: changed}, nil
 }
 
-// remindSecret leaves the connection's version as it is, because sign-ins under way count on it.
+// remindSecret queues a reminder that a connection's client secret is about to expire. The connection keeps its
+// version, because sign-ins in progress depend on it.
 func remindSecret(tx *txn, o *state.Organization, p *command.RemindSecret) (command.Result, *directory.Error) {
 	connection, ok := o.Connection(p.Connection)
 	if !ok {
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no connection %q", p.Connection)
 	}
 	result := command.Result{Version: connection.Version, Created: connection.Created, Modified: connection.Modified}
-	if p.Stage <= connection.Reminded || p.Stage > connection.RemindersDue(tx.now) { // sent before, or of the secret before
+	if p.Stage <= connection.Reminded || p.Stage > connection.RemindersDue(tx.now) { // already sent, or meant for the previous secret
 		return result, nil
 	}
 	next := *connection

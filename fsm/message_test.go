@@ -45,7 +45,7 @@ func TestRemindSecret(t *testing.T) {
 	l.checkAndRestore()
 }
 
-// ackAllMessages acknowledges all that wait.
+// ackAllMessages acknowledges all pending outbox messages.
 func ackAllMessages(l *ledger) {
 	var ids []directory.MessageID
 	for message := range l.fsm.View().Messages() {
@@ -83,7 +83,8 @@ func TestAckMessages(t *testing.T) {
 	}
 }
 
-// Several messages of one command have a position each, and so have those of a sweep, which is of the command before it.
+// Each message of a command has its own position. The same holds for the messages of a sweep, which use the seq of the
+// preceding command.
 func TestMessages_positions(t *testing.T) {
 	l := newSessionLedger(t, 1)
 	ackAllMessages(l)

@@ -9,7 +9,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-// expectWelcomeEmails expects a mail to the new root address and to each new break-glass address.
+// expectWelcomeEmails queues an email to the new root address and to each new break-glass address.
 func (m *model) expectWelcomeEmails(id directory.OrganizationID, old, next directory.Organization) {
 	fresh := slices.DeleteFunc(slices.Clone(next.BreakGlass), func(a string) bool { return slices.Contains(old.BreakGlass, a) })
 	if next.RootEmail != "" && next.RootEmail != old.RootEmail {
@@ -22,7 +22,7 @@ func (m *model) expectWelcomeEmails(id directory.OrganizationID, old, next direc
 	}
 }
 
-// writeOrganization puts another record in the place of an organization's.
+// writeOrganization replaces the organization's record and applies the side effects of the change.
 func (m *model) writeOrganization(id directory.OrganizationID, o *modelOrg, next directory.Organization) {
 	old := o.record
 	next.Modified, next.Version = m.at, m.seq
@@ -43,7 +43,8 @@ func (m *model) writeOrganization(id directory.OrganizationID, o *modelOrg, next
 	})
 }
 
-// modelDomainsValid judges a list as the rule does, where the random ones are well-formed or have a space.
+// modelDomainsValid is a simplified validation of a domain list. It relies on generated domains being either
+// well-formed or containing a space.
 func modelDomainsValid(list []string) bool {
 	for i, domain := range list {
 		if strings.Contains(domain, " ") || slices.Contains(list[:i], domain) {
@@ -53,7 +54,8 @@ func modelDomainsValid(list []string) bool {
 	return true
 }
 
-// modelBreakGlassValid judges a list as the rule does, but for the form of addresses: the random ones are well-formed or have no @.
+// modelBreakGlassValid is a simplified validation of a list of break-glass addresses. It relies on generated addresses
+// being either well-formed or missing the @.
 func modelBreakGlassValid(list, domains []string) bool {
 	for i, address := range list {
 		_, domain, ok := strings.Cut(address, "@")
@@ -79,7 +81,8 @@ func (m *model) checkRegistrationUnused(c *directory.Connection) {
 	}
 }
 
-// modelCheckDomains wants each domain of a connection that is on to lead to that one only.
+// modelCheckDomains rejects the command if c has invalid domains, or if c is enabled and shares a domain with another
+// enabled connection.
 func modelCheckDomains(o *modelOrg, c *directory.Connection) {
 	rejectIf(!modelDomainsValid(c.Domains), directory.KindInvalid)
 	for _, other := range o.connections {
@@ -88,7 +91,7 @@ func modelCheckDomains(o *modelOrg, c *directory.Connection) {
 	}
 }
 
-// writeConnection puts a connection and ends what its change makes void.
+// writeConnection stores a connection and removes the links and sessions that the change invalidates.
 func (m *model) writeConnection(id directory.OrganizationID, o *modelOrg, c directory.Connection) directory.Connection {
 	old, existed := o.connections[c.ID]
 	c.Organization, c.Created, c.Modified, c.Version = id, m.at, m.at, m.seq
@@ -111,14 +114,14 @@ func (m *model) writeConnection(id directory.OrganizationID, o *modelOrg, c dire
 	return c
 }
 
-// notifyOwner expects a mail about a connection that was changed without a request.
+// notifyOwner queues an email about a connection that was changed without a connection request.
 func (m *model) notifyOwner(id directory.OrganizationID, connection directory.ConnectionID) {
 	if m.level >= 2 {
 		m.queueMessage(directory.Message{Kind: directory.MessageConnection, Organization: id, Subject: string(connection)})
 	}
 }
 
-// ownerVisibleFields is what an owner sees of a connection, as text.
+// ownerVisibleFields formats the fields of a connection that an owner can see.
 func ownerVisibleFields(c directory.Connection) string {
 	return fmt.Sprint(c.Issuer, c.ClientID, string(c.ClientSecret), c.SecretExpires, c.Domains, c.Enabled, func() directory.ConnectionSettings {
 		settings := c.ConnectionSettings
@@ -127,7 +130,7 @@ func ownerVisibleFields(c directory.Connection) string {
 	}())
 }
 
-// pinAlgorithm has a connection keep to an algorithm.
+// pinAlgorithm pins the connection to a signing algorithm.
 func (m *model) pinAlgorithm(o *modelOrg, c directory.Connection, algorithm string) {
 	c.Algorithm, c.AlgorithmOffered, c.Modified, c.Version = algorithm, "", m.at, m.seq
 	o.connections[c.ID] = c

@@ -11,9 +11,9 @@ import (
 	"domicile/fsm/state"
 )
 
-// modelLifecycle is the model's large changes, sync log and deleted users of an organization.
+// modelLifecycle models an organization's staged changes, sync log and deleted users.
 type modelLifecycle struct {
-	staged  map[directory.ChangeID]directory.StagedChange // all parts in one
+	staged  map[directory.ChangeID]directory.StagedChange // all parts are merged into one
 	deleted map[directory.ResourceID]modelDeleted
 	sync    []directory.SyncRow // oldest first
 	counts  directory.SyncCounts
@@ -35,7 +35,7 @@ func (l *modelLifecycle) sweep(now directory.Time) {
 	maps.DeleteFunc(l.deleted, func(_ directory.ResourceID, d modelDeleted) bool { return d.Expires != 0 && d.Expires <= now })
 }
 
-// applyAndLog applies a command and writes its note.
+// applyAndLog applies a command and writes its note to the sync log.
 func (m *model) applyAndLog(c command.Command) command.Result {
 	before := m.syncRowFor(c)
 	result := m.dispatch(c.Organization, c.Payload)
@@ -64,7 +64,7 @@ func (m *model) applyAndLog(c command.Command) command.Result {
 	return result
 }
 
-// syncRowFor returns what a row of the sync log says about the resource of a command, as it is now.
+// syncRowFor returns a sync log row that describes the current state of the command's resource.
 func (m *model) syncRowFor(c command.Command) (row directory.SyncRow) {
 	o := m.orgs[c.Organization]
 	if o == nil {
@@ -179,7 +179,7 @@ func (o *modelOrg) number(id directory.ResourceID) directory.Number {
 	return o.groups[id].Number
 }
 
-// stagedIDs returns the ids of a staged change that are still there; it denies an unknown change.
+// stagedIDs returns the IDs of the staged members that still exist. It rejects the command if the change is unknown.
 func (o *modelOrg) stagedIDs(change directory.ChangeID) (add, remove []directory.ResourceID) {
 	if change == (directory.ChangeID{}) {
 		return nil, nil
@@ -208,7 +208,7 @@ func (o *modelOrg) isIDTaken(id directory.ResourceID) bool {
 	return deleted || o.has(id)
 }
 
-// retainDeleted keeps a user that is about to be deleted.
+// retainDeleted records a user who is about to be deleted, so that the user can be restored.
 func (m *model) retainDeleted(o *modelOrg, u directory.User) {
 	deleted := modelDeleted{user: u}
 	deleted.Organization, deleted.Seq, deleted.Deleted = o.record.ID, m.seq, m.at

@@ -13,9 +13,9 @@ import (
 	"domicile/fsm/state"
 )
 
-// modelSigning is the model's messages and applications of the region.
+// modelSigning models the region's outbox messages and applications.
 type modelSigning struct {
-	messages     []directory.Message // in any order within a seq, see compareMessages
+	messages     []directory.Message // unordered within a seq; see compareMessages
 	applications map[directory.ApplicationID]directory.Application
 }
 
@@ -23,13 +23,14 @@ func newModelSigning() modelSigning {
 	return modelSigning{applications: make(map[directory.ApplicationID]directory.Application)}
 }
 
-// isExpired reports whether a session is past its life or its idleness.
+// isExpired reports whether a session has exceeded its lifetime or its idle timeout.
 func (m *model) isExpired(s directory.Session) bool {
 	used := max(s.Seen, s.Created)
 	return s.Expires <= m.at || s.Idle > 0 && used+s.Idle <= m.at
 }
 
-// endSessions ends the sessions that match, and tells the applications that know of them.
+// endSessions ends the matching sessions, and queues a logout for each application that joined them and has a
+// back-channel URI.
 func (m *model) endSessions(match func(directory.Session) bool) (ended int) {
 	for hash, s := range m.sessions {
 		if !match(s) {
@@ -53,14 +54,15 @@ func (m *model) queueMessage(e directory.Message) {
 	m.messages = append(m.messages, e)
 }
 
-// checkSingleUse consumes what may be used once, unless something later denies the command.
+// checkSingleUse rejects the command if a single-use value is already used or has expired. The caller marks the value
+// as used after its other checks have passed.
 func (m *model) checkSingleUse(hash directory.Hash, expires directory.Time) {
 	_, used := m.transactions[hash]
 	rejectIf(used, directory.KindReplayed)
 	rejectIf(expires < m.at, directory.KindUnauthenticated)
 }
 
-// applyRegionCommand applies what has no organization.
+// applyRegionCommand applies the session, message and application commands that do not belong to an organization.
 func (m *model) applyRegionCommand(payload command.Payload) command.Result {
 	switch p := payload.(type) {
 	case *command.TouchSessions:
@@ -108,7 +110,7 @@ func (m *model) applyRegionCommand(payload command.Payload) command.Result {
 	return m.changedResult(old.Created)
 }
 
-// applySessionCommand applies what is of an organization.
+// applySessionCommand applies an organization's session, credential and link commands.
 func (m *model) applySessionCommand(id directory.OrganizationID, o *modelOrg, payload command.Payload) command.Result {
 	switch p := payload.(type) {
 	case *command.EndSessions:
@@ -254,7 +256,8 @@ func (m *model) applyCredentialsCommand(id directory.OrganizationID, o *modelOrg
 	return m.changedResult(c.Created)
 }
 
-// lookupAddress reports whether an address is something to the organization, and which invited person it is, unless it is more.
+// lookupAddress reports whether an address belongs to the root user, a break-glass account or an invited user. It
+// returns the invited user's ID only if the address is neither of the first two.
 func (o *modelOrg) lookupAddress(email string) (invited directory.ResourceID, known bool) {
 	if email != "" && email == o.record.RootEmail || slices.Contains(o.record.BreakGlass, email) {
 		return "", true
@@ -267,7 +270,8 @@ func (o *modelOrg) lookupAddress(email string) (invited directory.ResourceID, kn
 	return "", false
 }
 
-// dropOrphanedRecords drops the credentials of every address that is nothing to its organization any more, or another invited person's.
+// dropOrphanedRecords deletes the credentials of every address that its organization no longer knows or that now
+// belongs to another invited user. It also drops the sign-ins of unknown users.
 func (m *model) dropOrphanedRecords() {
 	for _, o := range m.orgs {
 		o.dropUnknownSignIns()
@@ -278,7 +282,7 @@ func (m *model) dropOrphanedRecords() {
 	}
 }
 
-// endLocalSessions ends the sessions that an address opened here.
+// endLocalSessions ends the local and break-glass sessions of the address that c belongs to.
 func (m *model) endLocalSessions(id directory.OrganizationID, o *modelOrg, c directory.Credentials) {
 	root, _ := o.root()
 	invited, _ := o.lookupAddress(c.Email)
@@ -370,7 +374,7 @@ func (m *model) setSessionDetails(s *directory.Session, d command.SessionDetails
 	s.Idle, s.Methods, s.Agent, s.Address, s.Seq = d.Idle, d.Methods, d.Agent, d.Address, m.seq
 }
 
-// root finds the oldest root user.
+// root returns the oldest root user.
 func (o *modelOrg) root() (root directory.User, ok bool) {
 	for _, u := range o.users {
 		if u.Source == directory.SourceRoot && (!ok || u.Number < root.Number) {
@@ -380,7 +384,7 @@ func (o *modelOrg) root() (root directory.User, ok bool) {
 	return root, ok
 }
 
-// ensureRootUser makes the root user, or gives it the organization's present address.
+// ensureRootUser creates the root user, or updates it to the organization's current root address.
 func (m *model) ensureRootUser(o *modelOrg, root directory.User, id directory.ResourceID) directory.User {
 	if root.Number > 0 && root.Email() == o.record.RootEmail {
 		return root
@@ -421,13 +425,13 @@ func (m *model) compareSigning(v *state.View) error {
 	return m.compareMessages(v)
 }
 
-// equalCredentials takes an empty list for none.
+// equalCredentials compares credentials, treating empty and nil slices as equal.
 func equalCredentials(a, b map[string]directory.Credentials) bool {
 	return maps.EqualFunc(a, b, func(a, b directory.Credentials) bool { return fmt.Sprint(a) == fmt.Sprint(b) })
 }
 
-// compareMessages compares the messages without their positions and the texts that are for people, which the model does not know,
-// and takes those of the view.
+// compareMessages compares the view's messages with the model's. It ignores ordinals and human-readable details, which
+// the model does not predict. If the messages match, the model adopts those of the view.
 func (m *model) compareMessages(v *state.View) error {
 	var got []directory.Message
 	for message := range v.Messages() {

@@ -10,7 +10,7 @@ import (
 	"domicile/fsm/state"
 )
 
-// modelSignIns is the model's log of sign-ins of an organization, refusals among them, oldest first.
+// modelSignIns models an organization's sign-in log, including refusals, oldest first.
 type modelSignIns struct{ signIns []directory.SignIn }
 
 func (m *model) recordSignIn(o *modelOrg, s directory.Session, email string, linked bool) {
@@ -49,14 +49,14 @@ func (m *model) recordRefusals(o *modelOrg, p *command.RecordRefusals) command.R
 	return result
 }
 
-// outsider reports whether nobody has this id who is there or may come back.
+// isUnknownUser reports whether no existing or restorable user has the ID.
 func (o *modelOrg) isUnknownUser(id directory.ResourceID) bool {
 	_, exists := o.users[id]
 	_, deleted := o.deleted[id]
 	return !exists && !deleted
 }
 
-// dropUnknownSignIns drops the rows about users who are gone.
+// dropUnknownSignIns deletes the sign-in log rows of users who no longer exist and cannot be restored.
 func (o *modelOrg) dropUnknownSignIns() {
 	o.signIns = slices.DeleteFunc(o.signIns, func(row directory.SignIn) bool { return row.User != "" && o.isUnknownUser(row.User) })
 }

@@ -12,7 +12,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// model is the ledger as one would write it without indexes: plain maps, every rule a scan.
+// model is a reference implementation of the ledger. It uses plain maps instead of indexes, and checks every rule with
+// a scan.
 type model struct {
 	at           directory.Time
 	seq          uint64
@@ -20,9 +21,9 @@ type model struct {
 	sessions     map[directory.Hash]directory.Session
 	transactions map[directory.Hash]directory.Time
 	results      map[command.RequestID]modelResult
-	order        []command.RequestID // of requests: they are forgotten in the order in which they were applied
+	order        []command.RequestID // results expire in the order in which they were applied
 	level        uint64
-	pinned       bool // the last sign-in had its connection keep to another algorithm
+	pinned       bool // whether the last sign-in pinned its connection to a new algorithm
 	modelSigning
 }
 
@@ -50,8 +51,8 @@ type modelIdentity struct {
 	issuer, subject string
 }
 
-// notModeled are the kinds of administration and the throttles: their rules stand in tests of their own, and a model of them would say
-// the same once more.
+// notModeled lists the administrative and throttling commands that the model omits. They have their own tests, which a
+// model would only duplicate.
 var notModeled = map[command.Kind]bool{
 	command.KindPutSettings: true, command.KindPutSchema: true, command.KindDeleteSchema: true,
 	command.KindCreateSCIMClient: true, command.KindDeleteSCIMClient: true,
@@ -63,7 +64,7 @@ var notModeled = map[command.Kind]bool{
 	command.KindCountAttempt: true, command.KindNoteBackup: true,
 }
 
-// modelRefusal is what the model says instead of a directory.Error: only the kind counts.
+// modelRefusal is the model's equivalent of a directory.Error. Only the kind is compared.
 type modelRefusal directory.Kind
 
 func newModel() *model {
@@ -95,7 +96,7 @@ func TestModel(t *testing.T) {
 	}
 }
 
-// comparableResult is a result without the texts of its refusal, so that it can be compared with ==.
+// comparableResult reduces the error in r to its kind, so that results can be compared with ==.
 func comparableResult(r command.Result) command.Result {
 	if r.Error != nil {
 		r.Version = 1_000_000 + uint64(r.Error.Kind)
@@ -327,7 +328,7 @@ func (m *model) putUser(id directory.OrganizationID, o *modelOrg, old directory.
 	return m.changedResult(next.Created)
 }
 
-// removeFromGroups takes a user or a group out of all groups.
+// removeFromGroups removes a user or a group from all groups.
 func (m *model) removeFromGroups(o *modelOrg, member directory.ResourceID) {
 	for pair := range maps.Clone(o.members) {
 		if pair.member == member {
@@ -460,7 +461,8 @@ func (m *model) openSession(id directory.OrganizationID, o *modelOrg, p *command
 	return m.changedResult(m.at)
 }
 
-// compare tells where a view differs from the model. That the view's own indexes agree with its records is Check's part.
+// compare returns an error if the view differs from the model. It relies on View.Check to verify that the view's
+// indexes match its records.
 func (m *model) compare(v *state.View) error {
 	if err := v.Check(); err != nil {
 		return err

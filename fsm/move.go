@@ -8,7 +8,7 @@ import (
 	"domicile/fsm/state"
 )
 
-// moveSteps are the steps that a move can take, and what the audit logs call them.
+// moveSteps maps each valid state transition of a move to its audit event.
 var moveSteps = map[[2]directory.MoveState]string{
 	{directory.MoveNone, directory.MoveRequested}:      "move.requested",
 	{directory.MoveArrived, directory.MoveRequested}:   "move.requested",
@@ -20,14 +20,15 @@ var moveSteps = map[[2]directory.MoveState]string{
 	{directory.MoveFrozen, directory.MoveLeft}:         directory.AuditOrganizationMoved,
 }
 
-// allowedDuringMove are the kinds that a move does not stop: its own, and the bookkeeping of jobs that serve all organizations.
+// allowedDuringMove lists the command kinds that a move does not block: those of the move itself, and the bookkeeping
+// of background jobs that serve all organizations.
 var allowedDuringMove = []command.Kind{
 	command.KindStepMove, command.KindNoteArchive, command.KindStagePart, command.KindDropParts, command.KindArrive,
 	command.KindAckWebhook, command.KindAppendSyncLog, command.KindRecordRefusals, command.KindMarkNotified, command.KindRemindSecret,
 	command.KindCountAttempt, command.KindReseal,
 }
 
-// checkNotMoving refuses writes to an organization that is frozen or has left.
+// checkNotMoving rejects writes to an organization that is frozen for a move or has moved to another cluster.
 func (tx *txn) checkNotMoving(kind command.Kind) *directory.Error {
 	if refusal := tx.state.Move(tx.organizationID).CheckWritable(); refusal != nil && !slices.Contains(allowedDuringMove, kind) {
 		return refusal
@@ -88,7 +89,8 @@ func noteArchive(tx *txn, o *state.Organization, p *command.NoteArchive) (comman
 	return tx.changedResult(tx.now), nil
 }
 
-// auditTransfer has the audit logs of the organization and of the region tell where its data goes, or comes from.
+// auditTransfer records, in the audit logs of both the organization and the region, which cluster the organization's
+// data goes to or comes from.
 func (tx *txn) auditTransfer(event string, o *state.Organization, other *directory.Cluster) {
 	tx.audit(event, o.Record().Slug, other.Region.ID+"/"+other.ID)
 	tx.auditInRegion = true

@@ -48,7 +48,7 @@ func updateOrganization(tx *txn, o *state.Organization, p *command.UpdateOrganiz
 			tx.notifyProvisioningState(next.SCIM)
 		}
 	}
-	if next.RootEmail == old.RootEmail { // what the operator chooses is not taken back
+	if next.RootEmail == old.RootEmail { // otherwise drop the history, so that the operator's change cannot be reverted
 		next.RootMoves = old.RootMoves
 	}
 	changed := organizationChanges(old, next)
@@ -84,7 +84,7 @@ func deleteOrganization(tx *txn, o *state.Organization, p *command.DeleteOrganiz
 	return tx.changedResult(o.Record().Created), nil
 }
 
-// checkOrganizationUnique checks that slug, reference id and domains belong to no other organization.
+// checkOrganizationUnique checks that no other organization has the slug, the reference ID or any of the domains.
 func checkOrganizationUnique(tx *txn, f *command.OrganizationFields) *directory.Error {
 	if holder, taken := tx.state.OrganizationBySlug(f.Slug); taken && holder.Record().ID != tx.organizationID {
 		return directory.Errorf(directory.KindConflict, "slug", "the short name %q is taken", f.Slug)
@@ -100,7 +100,8 @@ func checkOrganizationUnique(tx *txn, f *command.OrganizationFields) *directory.
 	return nil
 }
 
-// writeOrganization puts an organization's record in the place of old, and tells of another list of break-glass addresses.
+// writeOrganization replaces the organization's record and applies the side effects: feed events, sign-outs, enrollment
+// links, and a notification if the break-glass addresses changed.
 func writeOrganization(tx *txn, old, next *directory.Organization) {
 	tx.state.PutOrganization(next)
 	republishAffectedUsers(tx, old, next)
@@ -113,15 +114,16 @@ func writeOrganization(tx *txn, old, next *directory.Organization) {
 	}
 }
 
-// republishAffectedUsers adds events for the people whom applications now see differently: with other attributes, or with an address that is verified or
-// is not any more.
+// republishAffectedUsers adds feed events for the users whom applications now see differently, because other attributes
+// are withheld or because an email address became verified or unverified.
 func republishAffectedUsers(tx *txn, old, next *directory.Organization) {
 	affectsRecipient := !slices.Equal(old.Withheld, next.Withheld) && slices.ContainsFunc(tx.state.Recipients(next.ID), func(r state.Recipient) bool {
 		return r.FollowsFeed && slices.ContainsFunc(slices.Concat(old.Withheld, next.Withheld), func(name string) bool {
 			return directory.ListsAttribute(old.Withheld, name) != directory.ListsAttribute(next.Withheld, name) && directory.AttributesOverlap(r.Attributes, name)
 		})
 	})
-	// A copy may outlive the key or webhook that filled it, and continue with another one.
+	// An application's copy of the data may outlive the API key or webhook that filled it and continue with another
+	// one, so checking the current recipients is not enough.
 	withheldChanged := tx.state.Level() >= command.TenthLevel && !slices.Equal(old.Withheld, next.Withheld)
 	if tx.state.Level() < command.EighthLevel || !affectsRecipient && !withheldChanged && slices.Equal(old.Domains, next.Domains) {
 		return
@@ -134,7 +136,7 @@ func republishAffectedUsers(tx *txn, old, next *directory.Organization) {
 	}
 }
 
-// isDisclosedDifferently reports whether a user has an attribute that only one of two records of the organization withholds.
+// isDisclosedDifferently reports whether the user has an attribute that is withheld by only one of old and next.
 func isDisclosedDifferently(user *directory.User, old, next *directory.Organization) bool {
 	for name := range user.AllAttributes() {
 		if directory.ListsAttribute(old.Withheld, name) != directory.ListsAttribute(next.Withheld, name) {
@@ -144,7 +146,7 @@ func isDisclosedDifferently(user *directory.User, old, next *directory.Organizat
 	return false
 }
 
-// sendEnrollmentLinks mails a set-up link to a new root address and to new break-glass addresses.
+// sendEnrollmentLinks emails an enrollment link to a new root address and to each new break-glass address.
 func sendEnrollmentLinks(tx *txn, old, next *directory.Organization) {
 	if tx.state.Level() < command.SecondLevel {
 		return
@@ -159,8 +161,8 @@ func sendEnrollmentLinks(tx *txn, old, next *directory.Organization) {
 	}
 }
 
-// signOutRemovedAddresses ends the sessions of addresses that are not the root user's or a break-glass address any more, and drops what they
-// signed in with.
+// signOutRemovedAddresses ends the sessions and deletes the credentials of addresses that are no longer the root
+// address or a break-glass address.
 func signOutRemovedAddresses(tx *txn, old, next *directory.Organization) {
 	if old.RootEmail == next.RootEmail && slices.Equal(old.BreakGlass, next.BreakGlass) {
 		return
@@ -184,8 +186,9 @@ func signOutRemovedAddresses(tx *txn, old, next *directory.Organization) {
 	})
 }
 
-// validateOrganizationFields refuses what this release gives no meaning, and new break-glass addresses outside of the domains. Addresses
-// that were there stay, although a domain may have been lost or be still to be proved.
+// validateOrganizationFields rejects values that this release does not know. If the break-glass addresses differ from
+// oldBreakGlass, they must be within the organization's domains. An unchanged list is accepted even if one of its
+// domains was lost or is not verified yet.
 func validateOrganizationFields(f *command.OrganizationFields, oldBreakGlass []string) *directory.Error {
 	if !f.SCIM.Valid() {
 		return directory.Errorf(directory.KindInvalid, "scim", "there is no SCIM state %d", f.SCIM)
@@ -210,7 +213,8 @@ func newOrganizationRecord(tx *txn, f *command.OrganizationFields, created direc
 
 func sameOrganization(a, b *directory.Organization) bool { return len(organizationChanges(a, b)) == 0 }
 
-// organizationChanges names the fields that differ, as the detail of an audit row has them: an object by its own name.
+// organizationChanges returns the names of the fields that differ, for the detail of an audit row. A nested field is
+// reported under the name of its parent object.
 func organizationChanges(a, b *directory.Organization) (names []string) {
 	before := organizationValues(a)
 	for i, v := range organizationValues(b) {
@@ -222,5 +226,6 @@ func organizationChanges(a, b *directory.Organization) (names []string) {
 	return slices.Compact(names)
 }
 
-// legacyAuditNames are those that released audit rows have for fields, against the rule.
+// legacyAuditNames holds the exceptions to the naming rule of organizationChanges. Earlier releases wrote these names
+// to audit rows, so they cannot change.
 var legacyAuditNames = map[string]string{"root.email": "root.email", "scim_principal": "principal"}

@@ -8,7 +8,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// A change of any one field is a change, under the name that audit rows were released with. A field without its tag fails here.
+// Every field must be reported when it changes, under the name that released audit rows use. The test fails if a field
+// has no audit tag.
 func TestOrganizationChanges_haveEveryField(t *testing.T) {
 	org := new(directory.Organization)
 	var change func(fields reflect.Value)

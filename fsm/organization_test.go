@@ -7,8 +7,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// A suspension signs everybody out in the same step and lets nobody in but owners. What it took is there again afterwards, and it is in
-// the audit log both times.
+// Suspending an organization ends all sessions in the same command, and only owners can sign in afterward. Resuming it
+// restores access. Both changes appear in the audit log.
 func TestUpdateOrganization_suspended(t *testing.T) {
 	l := newSessionLedger(t, 2)
 	l.do("", &command.RaiseLevel{Level: command.FifthLevel})

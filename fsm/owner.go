@@ -11,11 +11,11 @@ import (
 	"domicile/fsm/state"
 )
 
-// This file decides whether a command touches an owner. It looks at what the command changed and not at its kind, so the answer is the
-// same for every operation, also for future ones.
+// This file decides whether a command affects an owner. The check looks at what the command changed, not at its kind,
+// so it works the same way for every operation, including future ones.
 
-// withOwnerProtection wraps a rule so that its changes are rolled back if they touch an owner. The check and the write are one step of the
-// ledger, so no promotion can come between them.
+// withOwnerProtection wraps a handler so that its changes are rolled back if they affect an owner. The check and the
+// write are a single step of the ledger, so no user can be promoted in between.
 func withOwnerProtection(apply applyFunc) applyFunc {
 	return func(tx *txn, p command.Payload) (command.Result, *directory.Error) {
 		checkpoint := tx.state.Publish()
@@ -37,7 +37,8 @@ func withOwnerProtection(apply applyFunc) applyFunc {
 	}
 }
 
-// checkOwnersUnchanged returns a refusal if the command has changed an owner, or what makes people owners.
+// checkOwnersUnchanged returns a refusal if the command changed an owner, or the settings that determine who is an
+// owner.
 func (tx *txn) checkOwnersUnchanged(before, after *state.Organization) *directory.Error {
 	if !sameOwnerRules(before.Rules().Settings(), after.Rules().Settings()) || ownerGroupDeleted(before, after) {
 		return directory.Errorf(directory.KindForbidden, "", "only an owner may say what makes owners, and what everybody is")
@@ -45,7 +46,8 @@ func (tx *txn) checkOwnersUnchanged(before, after *state.Organization) *director
 	if user := tx.signInUser; user != nil && (user.Source == directory.SourceRoot || before.OwnerStatus(user.ID, tx.now).Owner) {
 		return ownerRefusal(user.ID)
 	}
-	// A deletion at the limit evicts the oldest deleted user. The caller did not choose that, and a refusal would block all deletions.
+	// At the limit, deleting a user evicts the oldest deleted user. The caller did not choose that user, and rejecting
+	// the eviction would block all deletions.
 	atLimit := state.DeletedUsers.Count(after) == directory.MaxDeletedUsers
 	for _, id := range touchedUsers(before, after) {
 		was, is := before.OwnerStatus(id, tx.now), after.OwnerStatus(id, tx.now)
@@ -65,8 +67,8 @@ func ownerRefusal(id directory.ResourceID) *directory.Error {
 	return directory.Errorf(directory.KindForbidden, "", "user %s is an owner: only an owner may do this", id)
 }
 
-// touchedUsers lists the users whose record or access the command may have changed. The event feed has noted them, so the cost follows the
-// size of the change.
+// touchedUsers returns the users whose record or access the command may have changed. The event feed already tracks
+// them, so the cost is proportional to the size of the change.
 func touchedUsers(before, after *state.Organization) (ids []directory.ResourceID) {
 	changes := after.Changes()
 	if changes == nil { // A ledger below level 5 has no feed.
@@ -92,13 +94,14 @@ func touchedUsers(before, after *state.Organization) (ids []directory.ResourceID
 	return ids
 }
 
-// manualRoles returns a user's manual roles in the organization. Teams are left out: administrators manage them for owners too.
+// manualRoles returns a user's manually assigned roles in the organization. Team memberships are excluded, because
+// administrators may manage them for owners too.
 func manualRoles(o *state.Organization, user *directory.User) []*directory.Grant {
 	return slices.DeleteFunc(slices.Collect(o.GrantsOf(user.Number)), func(g *directory.Grant) bool { return g.Team != "" })
 }
 
-// ownerGroupDeleted reports whether a group that makes owners was deleted. It counts even without members, because deleted users return
-// to their groups when they are restored.
+// ownerGroupDeleted reports whether a group that grants the owner role was deleted. Empty groups count too, because
+// deleted users rejoin their groups when they are restored.
 func ownerGroupDeleted(before, after *state.Organization) bool {
 	if after.Changes() == nil {
 		return false
@@ -111,7 +114,8 @@ func ownerGroupDeleted(before, after *state.Organization) bool {
 	return false
 }
 
-// sameOwnerRules reports whether two settings have the same default role and make the same groups owners: in either mode, and in effect.
+// sameOwnerRules reports whether a and b have the same default role and map the same groups to the owner role. It
+// compares the mappings of both modes and the effective mappings.
 func sameOwnerRules(a, b *directory.AccessSettings) bool {
 	same := func(a, b *directory.AccessRules) bool {
 		return cmp.Or(a.DefaultRole, directory.RoleMember) == cmp.Or(b.DefaultRole, directory.RoleMember) && slices.Equal(ownerGroups(a), ownerGroups(b))
@@ -128,7 +132,8 @@ func ownerGroups(rules *directory.AccessRules) (groups []directory.ResourceID) {
 	return groups
 }
 
-// effectiveRules returns the rules that count now. While groups wait, that is only the default role.
+// effectiveRules returns the group mappings that currently apply. Until groups are activated, only the default role
+// applies.
 func effectiveRules(s *directory.AccessSettings) *directory.AccessRules {
 	if s.Waiting {
 		return &directory.AccessRules{DefaultRole: s.ActiveRules().DefaultRole}
@@ -136,7 +141,8 @@ func effectiveRules(s *directory.AccessSettings) *directory.AccessRules {
 	return s.ActiveRules()
 }
 
-// userForCredentials returns the user who signs in with the credentials of an address. It is nil for a break-glass address, which is not an owner.
+// userForCredentials returns the user who signs in with the credentials of an email address. It returns nil for a
+// break-glass address, which does not count as an owner.
 func userForCredentials(o *state.Organization, address string) *directory.User {
 	switch kind, user := o.AccountKind(address); {
 	case kind == directory.AccountBreakGlass:

@@ -9,7 +9,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-// A refused command is rolled back in the middle of an entry, without harm to the commands around it.
+// A rejected command in the middle of an entry is rolled back without affecting the commands around it.
 func TestProtectOwners_rollsBackOnlyItsOwnCommand(t *testing.T) {
 	user := func(id directory.ResourceID) *command.CreateUser {
 		name := string(id) + "@acme.example"
@@ -28,7 +28,7 @@ func TestProtectOwners_rollsBackOnlyItsOwnCommand(t *testing.T) {
 			c := command.Command{RequestID: command.RequestID{byte(i + 1)}, Deadline: testEpoch + 1, Organization: "acme", Actor: "user:al", ProtectOwners: i >= 4, Payload: p}
 			entry.Commands = append(entry.Commands, c.Encode())
 		}
-		entry.Commands = append(entry.Commands, entry.Commands[2]) // A retry finds its result.
+		entry.Commands = append(entry.Commands, entry.Commands[2]) // A retry still returns the original result.
 		f := newFSM(t)
 		for i, result := range f.Apply(&raft.Log{Index: 1, Type: raft.LogCommand, Data: entry.Encode()}).(Applied).Results {
 			if (result.Error != nil) != (i == 4) {
@@ -57,7 +57,7 @@ func TestProtectOwners_rollsBackOnlyItsOwnCommand(t *testing.T) {
 	}
 }
 
-// Whatever a rule writes is gone after a rollback, and what earlier entries of the batch wrote stays.
+// A rollback discards everything that the command wrote, and keeps what earlier entries of the batch wrote.
 func TestRollBack_leavesNoTrace(t *testing.T) {
 	for seed := range uint64(3) {
 		plain, disturbed, w := newFSM(t), newFSM(t), newGenerator(seed)
@@ -114,7 +114,8 @@ func TestProtectOwners_deletedOwnerDoesNotBlockDeletionsAtTheLimit(t *testing.T)
 	}
 }
 
-// An administrator may choose everything except what makes owners and the default role. Spelling out a default changes nothing.
+// An administrator may change all access settings except the default role and those that grant the owner role. Setting
+// a default explicitly is not a change.
 func TestSameOwnerRules(t *testing.T) {
 	owners := []directory.GroupRole{{Group: "board", Role: directory.RoleOwner}}
 	current := directory.AccessSettings{OwnerByGroup: true, Manual: directory.AccessRules{Roles: owners}}

@@ -8,7 +8,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// putPhone lets people take their own number back whatever the policy says by now.
+// putPhone sets or clears the phone number that a user entered. Clearing it is always allowed, even if the current
+// policy forbids changes.
 func putPhone(tx *txn, o *state.Organization, p *command.PutPhone) (command.Result, *directory.Error) {
 	user, refusal := validatePhoneCommand(o, p.User, p.Number)
 	if refusal != nil {
@@ -44,7 +45,7 @@ func confirmPhone(tx *txn, o *state.Organization, p *command.ConfirmPhone) (comm
 	return tx.changedResult(tx.now), nil
 }
 
-// validatePhoneCommand finds whose number a command is about; the number must be one, or empty.
+// validatePhoneCommand looks up the user of a phone command and checks that number is empty or in E.164 format.
 func validatePhoneCommand(o *state.Organization, id directory.ResourceID, number string) (*directory.User, *directory.Error) {
 	user, ok := o.User(id)
 	if !ok {

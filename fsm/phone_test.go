@@ -18,7 +18,7 @@ func (l *ledger) phone(i int) directory.PhoneNumber {
 	return o.PhoneNumber(user)
 }
 
-// setPhonePolicy changes what provisioned people may do.
+// setPhonePolicy sets the organization's phone policy, which applies to provisioned users.
 func (l *ledger) setPhonePolicy(policy directory.PhonePolicy) {
 	l.Helper()
 	l.do("acme", &command.UpdateOrganization{OrganizationFields: command.OrganizationFields{
@@ -28,7 +28,7 @@ func (l *ledger) setPhonePolicy(policy directory.PhonePolicy) {
 
 const ownPhone = "+15550101"
 
-// The policy of the time at which the number is set decides, not the one that a service saw before.
+// The policy that is active when the command is applied decides, not the one that a service read earlier.
 func TestPutPhone_policy(t *testing.T) {
 	l := newLedger(t).withAcme(1)
 	set, unset := &command.PutPhone{User: userID(0), Number: ownPhone}, &command.PutPhone{User: userID(0)}
@@ -74,7 +74,7 @@ func TestConfirmPhone_challengeIsSingleUse(t *testing.T) {
 	}
 }
 
-// A deleted person who is restored has the number again; of one who is erased nothing is left.
+// Restoring a deleted user restores the phone number. Erasing a user removes it.
 func TestPhone_isRestoredAndErasedWithUser(t *testing.T) {
 	l := newLedger(t).withAcme(2)
 	l.setPhonePolicy(directory.PhonePolicy{MayChange: true})

@@ -21,7 +21,7 @@ func putProvider(tx *txn, p *command.PutProvider) (command.Result, *directory.Er
 	if cached.Hash() != p.Seen {
 		return command.Result{}, directory.Errorf(directory.KindStale, "", "another document of the provider is kept by now")
 	}
-	at := min(p.Fetched, tx.now) // a service's clock may be ahead of the ledger's, a fetch may not
+	at := min(p.Fetched, tx.now) // the service's clock may be ahead of the ledger's
 	textChanged := p.Text != "" && p.Text != cached.Text
 	if at <= cached.Fetched || !textChanged && !p.Document.ShouldTouch(cached, at) {
 		return command.Result{Version: next.Version}, nil
@@ -30,7 +30,8 @@ func putProvider(tx *txn, p *command.PutProvider) (command.Result, *directory.Er
 		return command.Result{}, refusal
 	}
 	if textChanged {
-		// The other document may share memory with a command or snapshot that has the one that goes.
+		// The other document may share a command or snapshot buffer with the one being replaced. Clone it so that the
+		// buffer can be freed.
 		next.Metadata.Text, next.Keys.Text = strings.Clone(next.Metadata.Text), strings.Clone(next.Keys.Text)
 		cached.Text = p.Text
 		next.Moves = appendProviderMoves(next.Moves, p.Moves, at)
@@ -40,7 +41,7 @@ func putProvider(tx *txn, p *command.PutProvider) (command.Result, *directory.Er
 	return tx.changedResult(0), nil
 }
 
-// validateProviderDocument checks what the ledger judges of a document: bounds, and nothing of its text.
+// validateProviderDocument checks the limits of a document. The ledger does not parse its content.
 func validateProviderDocument(p *command.PutProvider) *directory.Error {
 	switch {
 	case p.Issuer == "" || len(p.Issuer) > directory.MaxIssuer:
@@ -62,7 +63,8 @@ func validateProviderDocument(p *command.PutProvider) *directory.Error {
 	return nil
 }
 
-// makeRoomForProvider drops the issuers that no connection names where one more would be too many.
+// makeRoomForProvider checks that a new issuer fits in the cache. If the cache is full, it first evicts the issuers
+// that no connection uses.
 func makeRoomForProvider(tx *txn, exists bool) *directory.Error {
 	if exists || state.Providers.Count(tx.state) < directory.MaxProviders {
 		return nil
@@ -74,7 +76,8 @@ func makeRoomForProvider(tx *txn, exists bool) *directory.Error {
 	return nil
 }
 
-// appendProviderMoves returns the newest moves with those that a document tells of, in texts of their own.
+// appendProviderMoves returns moves followed by more, trimmed to the most recent directory.MaxProviderMoves entries. It
+// clones the strings of the new entries.
 func appendProviderMoves(moves, more []directory.ProviderMove, at directory.Time) []directory.ProviderMove {
 	all := append([]directory.ProviderMove{}, moves...)
 	for _, m := range more {

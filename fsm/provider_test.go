@@ -17,7 +17,8 @@ const (
 
 const anIssuer = "https://idp.example"
 
-// putProviderCommand is a provider's document as a service that sees what is kept now offers it.
+// putProviderCommand returns a command that stores an identity provider's document, as proposed by a service that has
+// read the currently stored copy.
 func (l *ledger) putProviderCommand(document directory.ProviderDocument, text string, at directory.Time) *command.PutProvider {
 	put := &command.PutProvider{Issuer: anIssuer, Document: document, Text: text, Fetched: at}
 	if p, ok := l.fsm.View().Provider(anIssuer); ok {
@@ -34,7 +35,7 @@ func TestPutProvider(t *testing.T) {
 		document directory.ProviderDocument
 		text     string
 		at       directory.Time
-		want     string // what is kept, with its age in minutes
+		want     string // stored documents, each with its age in minutes
 	}{
 		{"nothing yet", metadata, "", testEpoch - 9*aMinute, ""},
 		{"first", metadata, "m", testEpoch - 9*aMinute, "m 9"},
@@ -73,7 +74,7 @@ func TestPutProvider(t *testing.T) {
 	}
 }
 
-// storedDocuments is what is kept, and how many minutes old.
+// storedDocuments returns the text of each stored document, followed by its age in minutes.
 func (l *ledger) storedDocuments() (text string) {
 	p, ok := l.fsm.View().Provider(anIssuer)
 	if !ok {
@@ -117,7 +118,7 @@ func TestPutProvider_rejectsInvalidCommands(t *testing.T) {
 	}
 }
 
-// A move is told once, whichever nodes saw it, and the newest ten stay.
+// An endpoint change is recorded once, however many nodes saw it. Only the ten most recent changes are kept.
 func TestPutProvider_recordsEndpointChanges(t *testing.T) {
 	l := newLedger(t).withAcme(0).raiseToLevel2()
 	put := func(text, from, to string) *command.PutProvider {
@@ -131,7 +132,7 @@ func TestPutProvider_recordsEndpointChanges(t *testing.T) {
 	l.do("", first)
 	l.mustReject("", late, directory.KindStale)
 	late.Seen = (&directory.ProviderCopy{Text: "1"}).Hash()
-	l.do("", late) // as a service that looks again does, except that it would tell of no move
+	l.do("", late) // like a service's retry, except that a real retry would report no move
 	p, _ := l.fsm.View().Provider(anIssuer)
 	want := []directory.ProviderMove{{Endpoint: "jwks_uri", From: "a", To: "b", At: l.now - aMinute}}
 	if !reflect.DeepEqual(p.Moves, want) {
@@ -151,7 +152,7 @@ func TestPutProvider_recordsEndpointChanges(t *testing.T) {
 	l.checkAndRestore()
 }
 
-// Over the bound the issuers that no connection names go; where all are named a further one is refused.
+// At the limit, issuers that no connection uses are evicted. If all issuers are in use, a new one is rejected.
 func TestPutProvider_bounded(t *testing.T) {
 	l := newLedger(t).withAcme(0).raiseToLevel2()
 	put := func(issuer string) *command.PutProvider {

@@ -15,14 +15,14 @@ func stepProvisioning(tx *txn, o *state.Organization, p *command.StepProvisionin
 		return command.Result{}, directory.Errorf(directory.KindTooLarge, "note", "a note has at most %d bytes", directory.MaxNote)
 	}
 	tx.setProvisioningState(old, p.To, p.Note)
-	if p.To != directory.SCIMOff || p.Note != "" { // an owner knows what an owner took back
+	if p.To != directory.SCIMOff || p.Note != "" { // no email is needed when an owner withdraws the request
 		tx.notifyProvisioningState(p.To)
 	}
 	tx.audit("scim."+p.To.String(), "", p.Note)
 	return tx.changedResult(old.Created), nil
 }
 
-// setProvisioningState writes another SCIM state of an organization.
+// setProvisioningState changes the SCIM state of an organization.
 func (tx *txn) setProvisioningState(old *directory.Organization, to directory.ProvisioningState, note string) {
 	next := *old
 	next.SCIM, next.SCIMSince, next.SCIMNote = to, tx.now, note
@@ -30,7 +30,7 @@ func (tx *txn) setProvisioningState(old *directory.Organization, to directory.Pr
 	tx.state.PutOrganization(&next)
 }
 
-// notifyProvisioningState lets those know who wait for a step of a request for SCIM.
+// notifyProvisioningState queues an email saying that a request for SCIM has reached a new state.
 func (tx *txn) notifyProvisioningState(to directory.ProvisioningState) {
 	detail := to.String()
 	if to == directory.SCIMOff {

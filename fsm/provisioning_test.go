@@ -8,7 +8,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-// raiseToFourthLevel takes the ledger to level 4.
+// raiseToFourthLevel raises the ledger to level 4 and returns l.
 func (l *ledger) raiseToFourthLevel() *ledger {
 	l.do("", &command.RaiseLevel{Level: command.FourthLevel})
 	return l
@@ -21,18 +21,18 @@ func TestStepProvisioning(t *testing.T) {
 	}
 	l.mustReject("acme", step(directory.SCIMRequested, directory.SCIMApproved, ""), directory.KindConflict)
 	l.do("acme", step(directory.SCIMOff, directory.SCIMRequested, ""))
-	l.mustReject("acme", step(directory.SCIMOff, directory.SCIMRequested, ""), directory.KindConflict)                        // asked twice
+	l.mustReject("acme", step(directory.SCIMOff, directory.SCIMRequested, ""), directory.KindConflict)                        // already requested
 	l.mustReject("acme", step(directory.SCIMApproved, directory.SCIMActive, ""), directory.KindConflict)                      // not reviewed yet
-	l.mustReject("acme", step(directory.SCIMRequested, directory.SCIMRequested, ""), directory.KindConflict)                  // no step
-	l.mustReject("acme", step(directory.SCIMRequested, directory.SCIMOff, strings.Repeat("x", 2001)), directory.KindTooLarge) // no note
+	l.mustReject("acme", step(directory.SCIMRequested, directory.SCIMRequested, ""), directory.KindConflict)                  // same state
+	l.mustReject("acme", step(directory.SCIMRequested, directory.SCIMOff, strings.Repeat("x", 2001)), directory.KindTooLarge) // note too long
 	l.do("acme", step(directory.SCIMRequested, directory.SCIMOff, "first the contract"))
 	if org := l.acmeRecord(); org.SCIM != directory.SCIMOff || org.SCIMNote != "first the contract" || org.SCIMSince != l.now {
 		t.Errorf("returned: %+v", org)
 	}
 	l.do("acme", step(directory.SCIMOff, directory.SCIMRequested, ""))
-	l.do("acme", step(directory.SCIMRequested, directory.SCIMOff, "")) // taken back by an owner
+	l.do("acme", step(directory.SCIMRequested, directory.SCIMOff, "")) // withdrawn by an owner
 	l.do("acme", step(directory.SCIMOff, directory.SCIMRequested, ""))
-	l.updateAcme(func(f *command.OrganizationFields) { f.SCIM = directory.SCIMApproved }) // as operators always could
+	l.updateAcme(func(f *command.OrganizationFields) { f.SCIM = directory.SCIMApproved }) // operators can also set the state directly
 	l.do("acme", step(directory.SCIMApproved, directory.SCIMActive, ""))
 	l.updateAcme(func(f *command.OrganizationFields) { f.SCIM = directory.SCIMActive })
 	if org := l.acmeRecord(); org.SCIM != directory.SCIMActive || org.SCIMSince != l.now || org.SCIMNote != "" {
@@ -43,7 +43,7 @@ func TestStepProvisioning(t *testing.T) {
 	l.checkAndRestore()
 }
 
-// What a connection request asks for besides is approved with it, once.
+// If a connection request also asks for directory sync, only its first activation approves the sync.
 func TestStepConnectionRequest_directorySync(t *testing.T) {
 	l := newLedger(t).raiseToFourthLevel().withAcme(0)
 	l.do("acme", &command.PutConnectionRequest{ID: "r", Connection: "new", ConnectionRequestChoices: directory.ConnectionRequestChoices{
@@ -60,7 +60,7 @@ func TestStepConnectionRequest_directorySync(t *testing.T) {
 	step(directory.ConnectionRequestSubmitted, directory.SCIMOff)
 	step(directory.ConnectionRequestApproved, directory.SCIMOff)
 	step(directory.ConnectionRequestActive, directory.SCIMApproved)
-	l.updateAcme(func(*command.OrganizationFields) {}) // off again
+	l.updateAcme(func(*command.OrganizationFields) {}) // turns SCIM off again
 	step(directory.ConnectionRequestDisabled, directory.SCIMOff)
 	step(directory.ConnectionRequestActive, directory.SCIMOff)
 	if messages := l.messages(directory.MessageDirectorySync); messages != "acme   approved" {

@@ -2,15 +2,16 @@ package fsm
 
 import "domicile/fsm/directory"
 
-// putRule checks a command that creates a record, or replaces the version of it that the command expects.
+// A putRule holds the limit and the error formats for commands that create or replace one type of record.
 type putRule struct {
-	limit   int    // records
-	missing string // the refusal, with the id
-	exists  string // the refusal, with the id
-	tooMany string // the refusal, with most
+	limit   int    // maximum number of records
+	missing string // error format that takes the ID
+	exists  string // error format that takes the ID
+	tooMany string // error format that takes the limit
 }
 
-// check refuses a put. A command that expects version 0 creates the record. If the record is there (had), it has the version present.
+// check validates a put against the existing records. An expected version of 0 creates the record; any other version
+// replaces it. current is the version of the existing record, if found is true, and count is the number of records.
 func (r putRule) check(id string, expected uint64, found bool, current uint64, count int) *directory.Error {
 	switch {
 	case found && expected == 0:

@@ -7,7 +7,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-// accessCommand makes a command about roles, teams, what people have in them, or what groups lead to.
+// accessCommand returns a random command that changes roles, teams, grants or group mappings.
 func (w *generator) accessCommand(org directory.OrganizationID) command.Payload {
 	switch n := w.IntN(40); {
 	case n < 4:
@@ -40,7 +40,7 @@ func (w *generator) accessCommand(org directory.OrganizationID) command.Payload 
 	}
 }
 
-// restoreLoss gives people back a part of what was taken away lately, or ends that.
+// restoreLoss returns a command that restores part of a recent loss, or that ends such a restoration.
 func (w *generator) restoreLoss(org directory.OrganizationID) command.Payload {
 	p := new(command.RestoreLoss)
 	o, ok := w.view.Organization(org)
@@ -71,7 +71,7 @@ func (w *generator) restoreLoss(org directory.OrganizationID) command.Payload {
 	return p
 }
 
-// invite makes a command about somebody who may not come in time.
+// invite returns a command that creates or resends an invitation, which may expire before it is accepted.
 func (w *generator) invite(org directory.OrganizationID) command.Payload {
 	if o, ok := w.view.Organization(org); ok && w.IntN(3) == 0 {
 		for user := range o.Users(directory.SourceInvited, 0) {
@@ -92,7 +92,7 @@ func (w *generator) invite(org directory.OrganizationID) command.Payload {
 	return p
 }
 
-// role is one that the operator added, sometimes one that is ranked.
+// role returns the ID of a custom role, or sometimes the built-in administrator role.
 func (w *generator) role() directory.RoleID {
 	if w.IntN(4) == 0 {
 		return directory.RoleAdministrator
@@ -100,7 +100,7 @@ func (w *generator) role() directory.RoleID {
 	return directory.RoleID(w.name("role", 3))
 }
 
-// team returns the id of a team that is kept or that a group makes, sometimes of none.
+// team returns the ID of a stored team or of a group's automatic team, or sometimes an unknown ID.
 func (w *generator) team(org directory.OrganizationID) directory.TeamID {
 	ids := []directory.TeamID{directory.TeamID(w.name("team", 4))}
 	if o, ok := w.view.Organization(org); ok {
@@ -126,7 +126,7 @@ func (w *generator) putTeam(org directory.OrganizationID) *command.PutTeam {
 	return p
 }
 
-// grant is mostly one that is possible, to few people, so that they are replaced and overridden.
+// grant returns a grant that is usually valid. It favors a few users, so that their grants get replaced and overridden.
 func (w *generator) grant(org directory.OrganizationID) command.Grant {
 	g := command.Grant{User: w.resource(), Role: w.role()}
 	if o, ok := w.view.Organization(org); ok && w.IntN(20) > 0 {

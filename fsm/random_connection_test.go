@@ -6,7 +6,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// connectionCommand makes a command about connection requests, domains, applications, keys or providers.
+// connectionCommand returns a random command for connection requests, domains, applications, signing keys or identity
+// providers.
 func (w *generator) connectionCommand(org directory.OrganizationID) command.Payload {
 	switch n := w.IntN(40); {
 	case n < 6:
@@ -32,7 +33,7 @@ func (w *generator) connectionCommand(org directory.OrganizationID) command.Payl
 	}
 }
 
-// putProvider keeps what a node saw that mostly knows what is kept.
+// putProvider returns a command that stores a fetched document, usually with the correct hash of the stored copy.
 func (w *generator) putProvider() *command.PutProvider {
 	p := &command.PutProvider{
 		Issuer: w.name("https://idp", 3), Document: directory.ProviderDocument(1 + w.IntN(2)),
@@ -50,7 +51,7 @@ func (w *generator) putProvider() *command.PutProvider {
 	return p
 }
 
-// algorithmCommand offers a signing algorithm, or answers an offer.
+// algorithmCommand returns a command that offers or pins a signing algorithm.
 func (w *generator) algorithmCommand(org directory.OrganizationID) command.Payload {
 	connection := directory.ConnectionID(w.name(string(org)+"-connection", 2))
 	if w.IntN(2) == 0 {
@@ -59,7 +60,7 @@ func (w *generator) algorithmCommand(org directory.OrganizationID) command.Paylo
 	return &command.PinAlgorithm{Connection: connection, Algorithm: w.algorithm()}
 }
 
-// algorithm is of a token, rarely not told.
+// algorithm returns a token signing algorithm, or occasionally an empty string.
 func (w *generator) algorithm() string {
 	if w.IntN(6) == 0 {
 		return ""
@@ -78,7 +79,7 @@ func (w *generator) domain() string {
 	return w.name("d", 4) + ".example"
 }
 
-// domains returns some domains or none, rarely one that may not be.
+// domains returns zero or more domains. Rarely, one of them is invalid or a duplicate.
 func (w *generator) domains() (list []string) {
 	if w.IntN(3) == 0 {
 		return nil
@@ -94,7 +95,7 @@ func (w *generator) domains() (list []string) {
 	return list
 }
 
-// breakGlass returns a few addresses in some of the domains, sometimes one that may not be.
+// breakGlass returns a few addresses in the given domains, and sometimes an invalid address.
 func (w *generator) breakGlass(domains ...string) (list []string) {
 	for range max(0, w.IntN(4)-1) {
 		if len(domains) > 0 {
@@ -122,7 +123,7 @@ func (w *generator) secret() seal.Sealed {
 	return seal.Sealed(w.name("sealed", 9))
 }
 
-// secretExpires returns few times, so that some stay the same.
+// secretExpires returns one of only three times, so that updates often leave the expiry unchanged.
 func (w *generator) secretExpires() directory.Time { return testEpoch * directory.Time(w.IntN(3)) / 2 }
 
 func (w *generator) putConnectionRequest(org directory.OrganizationID) *command.PutConnectionRequest {
@@ -150,7 +151,7 @@ func (w *generator) putConnectionRequest(org directory.OrganizationID) *command.
 	return p
 }
 
-// stepConnectionRequest mostly takes a step that the request may take.
+// stepConnectionRequest returns a command whose state transition is usually valid.
 func (w *generator) stepConnectionRequest(org directory.OrganizationID) *command.StepConnectionRequest {
 	p := &command.StepConnectionRequest{ID: w.request(), To: directory.ConnectionRequestState(w.IntN(7)), Note: w.name("note ", 3)}
 	o, ok := w.view.Organization(org)
@@ -167,14 +168,14 @@ func (w *generator) stepConnectionRequest(org directory.OrganizationID) *command
 		}
 		for to := directory.ConnectionRequestDraft; to <= directory.ConnectionRequestDisabled; to++ {
 			if request.State.CanTransitionTo(to) {
-				p.To = to // the last is the one that leads on
+				p.To = to // the last allowed state moves the request forward
 			}
 		}
 	}
 	return p
 }
 
-// checkDomain mostly looks for the challenge of a claim that is there.
+// checkDomain returns a command that usually names an existing domain claim and its challenge.
 func (w *generator) checkDomain(org directory.OrganizationID) *command.CheckDomain {
 	p := &command.CheckDomain{Name: w.domain(), Challenge: "challenge0", Found: w.IntN(3) > 0}
 	if o, ok := w.view.Organization(org); ok {

@@ -5,7 +5,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// lifecycleCommand makes a command of large changes, the sync log and the tools for users.
+// lifecycleCommand returns a random command for staged changes, the sync log, or restoring, erasing, converting and
+// renaming users.
 func (w *generator) lifecycleCommand(org directory.OrganizationID) command.Payload {
 	user, _ := w.preferExisting(org, w.resource(), w.group())
 	switch n := w.IntN(20); {
@@ -26,10 +27,10 @@ func (w *generator) lifecycleCommand(org directory.OrganizationID) command.Paylo
 	}
 }
 
-// changeID returns the id of a staged change, sometimes none.
+// changeID returns a random ID for a staged change, sometimes the zero ID.
 func (w *generator) changeID() directory.ChangeID { return directory.ChangeID{15: byte(w.IntN(4))} }
 
-// stagedChangeID returns a staged change that is there, sometimes none or another.
+// stagedChangeID returns the ID of an existing staged change, the zero ID, or rarely an unknown ID.
 func (w *generator) stagedChangeID(org directory.OrganizationID) directory.ChangeID {
 	change := w.changeID()
 	if o, ok := w.view.Organization(org); ok {
@@ -40,7 +41,7 @@ func (w *generator) stagedChangeID(org directory.OrganizationID) directory.Chang
 	return directory.ChangeID{}
 }
 
-// deletedUserID returns the id of a deleted user where there is one.
+// deletedUserID returns the ID of a deleted user, or a random ID if the organization has none.
 func (w *generator) deletedUserID(org directory.OrganizationID) directory.ResourceID {
 	id := w.resource()
 	if o, ok := w.view.Organization(org); ok {

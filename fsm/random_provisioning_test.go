@@ -5,7 +5,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-// provisioningCommand makes a random command about settings, OAuth clients, tokens or schemas.
+// provisioningCommand returns a random command for settings, OAuth clients, tokens or schemas.
 func (w *generator) provisioningCommand(org directory.OrganizationID) command.Payload {
 	urn := w.urn()
 	switch n := w.IntN(20); {
@@ -32,7 +32,7 @@ func (w *generator) provisioningCommand(org directory.OrganizationID) command.Pa
 
 func (w *generator) token() directory.TokenID { return directory.TokenID(w.name("token", 8)) }
 
-// client returns one of an organization's clients, sometimes another's.
+// scimClient returns the ID of one of the organization's SCIM clients, or sometimes of another organization's.
 func (w *generator) scimClient(org directory.OrganizationID) directory.SCIMClientID {
 	if w.IntN(8) == 0 {
 		return "org0-client0"
@@ -40,7 +40,7 @@ func (w *generator) scimClient(org directory.OrganizationID) directory.SCIMClien
 	return directory.SCIMClientID(w.name(string(org)+"-client", 2))
 }
 
-// urn returns one of few URNs, two of which differ in letter case only.
+// urn returns one of a few URNs, two of which differ only in case.
 func (w *generator) urn() string {
 	if w.IntN(8) == 0 {
 		return "URN:xx:s0"
@@ -61,7 +61,8 @@ func (w *generator) putSettings() *command.PutSettings {
 	return p
 }
 
-// createToken makes mostly what is allowed: a bearer token, an access token, or one with its refresh token.
+// createToken returns a command that is usually valid. It creates a bearer token, an access token, or an access token
+// with a refresh token.
 func (w *generator) createToken(org directory.OrganizationID) *command.CreateToken {
 	p := new(command.CreateToken)
 	client := w.scimClient(org)
@@ -116,7 +117,7 @@ func (w *generator) putSchema(org directory.OrganizationID, urn string) *command
 	return p
 }
 
-// extensionAttributes returns the members that a document holds of extension schemas.
+// extensionAttributes returns a JSON fragment that adds an extension schema to a SCIM document. It is usually empty.
 func (w *generator) extensionAttributes() string {
 	if w.IntN(4) == 0 {
 		return w.name(`,"urn:xx:s`, 3) + `":{"a":1}`

@@ -7,7 +7,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-// sessionCommand makes a command about sessions, sign-in without an identity provider, tries or messages.
+// sessionCommand returns a random command for sessions, local sign-in, attempt counters or outbox messages.
 func (w *generator) sessionCommand(org directory.OrganizationID) command.Payload {
 	user, _ := w.preferExisting(org, w.resource(), w.group())
 	switch n := w.IntN(44); {
@@ -77,7 +77,8 @@ func (w *generator) putApplication() *command.PutApplication {
 	return p
 }
 
-// anySession returns the hash of some session, mostly of the organization, sometimes of none.
+// anySession returns a session hash. It usually belongs to the organization, but may be another organization's or
+// unknown.
 func (w *generator) anySession(org directory.OrganizationID) directory.Hash {
 	for o := range w.view.Organizations() {
 		for s := range o.Sessions() {
@@ -89,7 +90,7 @@ func (w *generator) anySession(org directory.OrganizationID) directory.Hash {
 	return w.hash(120)
 }
 
-// address returns one that means something to the organization, or anybody's.
+// address returns an email address that the organization knows, or sometimes an arbitrary one.
 func (w *generator) address(org directory.OrganizationID) string {
 	if o, ok := w.view.Organization(org); ok && w.IntN(4) > 0 {
 		known := slices.Clone(o.Record().BreakGlass)
@@ -106,7 +107,8 @@ func (w *generator) address(org directory.OrganizationID) string {
 	return w.name("mail", 6) + "@d0.example"
 }
 
-// setup follows an address's link, mostly, or none.
+// setup returns a command.Setup that usually uses one of the address's enrollment links, and otherwise an unknown link
+// or none.
 func (w *generator) setup(org directory.OrganizationID, email string) (by command.Setup) {
 	if o, ok := w.view.Organization(org); ok && w.IntN(3) > 0 {
 		if credentials, ok := o.Credentials(email); ok && len(credentials.Links) > 0 {
@@ -166,7 +168,7 @@ func (w *generator) touchSessions(org directory.OrganizationID) *command.TouchSe
 	return p
 }
 
-// sessionDetails are those of a new session.
+// sessionDetails returns random details for a new session.
 func (w *generator) sessionDetails() command.SessionDetails {
 	details := command.SessionDetails{Methods: []string{"pwd", w.name("amr", 3)}, Agent: "Firefox", Address: w.name("192.0.2.", 9)}
 	if w.IntN(2) == 0 {
@@ -223,7 +225,7 @@ func (w *generator) deleteLink(org directory.OrganizationID, user directory.Reso
 	return p
 }
 
-// ackMessages acknowledges messages that wait, and one that does not.
+// ackMessages returns a command that acknowledges some pending messages, and sometimes one that does not exist.
 func (w *generator) ackMessages() *command.AckMessages {
 	p := new(command.AckMessages)
 	for message := range w.view.Messages() {

@@ -17,29 +17,29 @@ var testIdentity = state.Identity{Region: "eu", Cluster: "cluster-1"}
 
 const testEpoch = directory.Time(1_700_000_000_000_000)
 
-// newFSM makes an FSM that fails the test when it halts.
+// newFSM returns an FSM that fails the test if it halts.
 func newFSM(t testing.TB) *FSM {
 	return New(testIdentity, func(err error) { t.Errorf("halted: %v", err) })
 }
 
-// generator makes random commands over a small set of names, so that they often meet: conflicts, no-ops, stale versions,
-// retries and expired deadlines are all frequent. The same seed makes the same commands.
+// generator produces random commands over a small set of names, so that conflicts, no-ops, stale versions, retries and
+// expired deadlines are all frequent. The same seed produces the same commands.
 type generator struct {
 	*rand.Rand
-	view *state.View // what is there, to aim at
+	view *state.View // current state, used to pick existing records
 	now  directory.Time
 	past []command.Command
 
-	level            uint64                // that the ledger is to have
-	favorConnections bool                  // half of it is about connection requests and what else connecting makes
-	without          map[command.Kind]bool // kinds that are left out
+	level            uint64                // level to raise the ledger to
+	favorConnections bool                  // take about half of the commands from connectionCommand
+	without          map[command.Kind]bool // kinds that are never generated
 }
 
 func newGenerator(seed uint64) *generator {
 	return &generator{Rand: rand.New(rand.NewPCG(seed, 1)), now: testEpoch}
 }
 
-// entry makes the bytes of an entry of one to eight commands and returns them decoded, too.
+// entry returns an encoded log entry with one to eight commands, along with the commands themselves.
 func (w *generator) entry(view *state.View) ([]byte, []command.Command) {
 	w.view = view
 	w.now += directory.Time(w.IntN(4_000_000))
@@ -84,7 +84,7 @@ func (w *generator) command() command.Command {
 func (w *generator) name(prefix string, n int) string { return fmt.Sprintf("%s%d", prefix, w.IntN(n)) }
 func (w *generator) hash(n int) directory.Hash        { return directory.Hash{0: byte(w.IntN(n)), 31: 1} }
 
-// subject returns one of a user's two names at the provider, sometimes somebody else's.
+// subject returns one of the user's two subjects at the identity provider, or sometimes another user's.
 func (w *generator) subject(user directory.ResourceID) string {
 	if w.IntN(10) == 0 {
 		user = w.resource()
@@ -92,7 +92,7 @@ func (w *generator) subject(user directory.ResourceID) string {
 	return w.name(string(user)+"-subject", 2)
 }
 
-// resource returns the id of a user, sometimes of a group.
+// resource returns the ID of a user, or sometimes of a group.
 func (w *generator) resource() directory.ResourceID {
 	if w.IntN(6) == 0 {
 		return w.group()
@@ -100,7 +100,7 @@ func (w *generator) resource() directory.ResourceID {
 	return directory.ResourceID(w.name("user", 12))
 }
 
-// group returns the id of a group, sometimes of a user.
+// group returns the ID of a group, or sometimes of a user.
 func (w *generator) group() directory.ResourceID {
 	if w.IntN(20) == 0 {
 		return directory.ResourceID(w.name("user", 12))
@@ -108,7 +108,7 @@ func (w *generator) group() directory.ResourceID {
 	return directory.ResourceID(w.name("group", 6))
 }
 
-// resources returns a few ids, mostly of users and groups that are there.
+// resources returns a few IDs, usually of existing users and groups.
 func (w *generator) resources(org directory.OrganizationID) []directory.ResourceID {
 	o, ok := w.view.Organization(org)
 	allowUnknown := !ok || w.IntN(4) == 0
@@ -126,7 +126,8 @@ func (w *generator) resources(org directory.OrganizationID) []directory.Resource
 	return ids
 }
 
-// expectedVersion returns the version wanted: mostly any or the present one, sometimes a wrong one.
+// expectedVersion returns a value for ExpectVersion. It is usually 0 (any version) or the current version, and
+// sometimes a wrong one.
 func (w *generator) expectedVersion(current uint64) uint64 {
 	switch w.IntN(6) {
 	case 0:
@@ -138,7 +139,8 @@ func (w *generator) expectedVersion(current uint64) uint64 {
 	}
 }
 
-// versions returns the present versions of a user, a group, a connection and the organization itself; 0 for what is not there.
+// versions returns the current versions of a user, a group, a connection and the organization. The version is 0 if the
+// record does not exist.
 func (w *generator) versions(org directory.OrganizationID, id directory.ResourceID, connection directory.ConnectionID) (u, g, c, o uint64) {
 	d, ok := w.view.Organization(org)
 	if !ok {
@@ -156,7 +158,7 @@ func (w *generator) versions(org directory.OrganizationID, id directory.Resource
 	return u, g, c, d.Record().Version
 }
 
-// preferExisting mostly replaces the ids by those of a user and a group that are there.
+// preferExisting usually returns the IDs of an existing user and group, and otherwise returns the given IDs.
 func (w *generator) preferExisting(org directory.OrganizationID, user, group directory.ResourceID) (u, g directory.ResourceID) {
 	o, ok := w.view.Organization(org)
 	if !ok || w.IntN(3) == 0 {
@@ -173,7 +175,7 @@ func (w *generator) preferExisting(org directory.OrganizationID, user, group dir
 	return user, group
 }
 
-// session returns the hash of a session of the user where there is one.
+// session returns the hash of one of the user's sessions, or a random hash if the user has none.
 func (w *generator) session(org directory.OrganizationID, user directory.ResourceID) directory.Hash {
 	if o, ok := w.view.Organization(org); ok {
 		if u, ok := o.User(user); ok {
@@ -185,7 +187,7 @@ func (w *generator) session(org directory.OrganizationID, user directory.Resourc
 	return w.hash(60)
 }
 
-// sessionID gives a new session's id, which no other ever had, as in life.
+// sessionID returns a new session ID. As in production, IDs are never reused.
 func (w *generator) sessionID() directory.SessionID {
 	return directory.SessionID(fmt.Sprint("session", len(w.past)))
 }
@@ -269,7 +271,8 @@ func (w *generator) payload(org directory.OrganizationID) command.Payload {
 	}
 }
 
-// putConnection mostly leaves a connection with its provider, so that sessions survive what may not end them.
+// putConnection returns a command that usually keeps the connection's issuer and client ID, so that it exercises
+// updates that must not end sessions.
 func (w *generator) putConnection(org directory.OrganizationID, id directory.ConnectionID, expect uint64) *command.PutConnection {
 	p := &command.PutConnection{
 		ID: id, ExpectVersion: expect, Issuer: w.name("https://idp", 2), ClientID: w.name("client", 4),
@@ -323,7 +326,7 @@ func (w *generator) organizationFields() command.OrganizationFields {
 func (w *generator) userFields() command.UserFields {
 	name := w.name("User", 14)
 	if w.IntN(4) == 0 {
-		name = w.name("mail", 6) + "@d0.example" // as of those who sign in here
+		name = w.name("mail", 6) + "@d0.example" // like the names of users who sign in locally
 	}
 	f := command.UserFields{
 		Active: w.IntN(4) > 0, UserName: name, UserNameKey: directory.Fold(name), DisplayName: w.name("Display ", 2),
@@ -347,7 +350,7 @@ func (w *generator) groupFields() command.GroupFields {
 	return f
 }
 
-// toRaftLogs numbers encoded entries as raft would.
+// toRaftLogs wraps encoded entries in Raft logs with consecutive indexes, starting at first.
 func toRaftLogs(first uint64, entries ...[]byte) []*raft.Log {
 	var list []*raft.Log
 	for i, data := range entries {

@@ -34,12 +34,13 @@ func putReferences(tx *txn, o *state.Organization, p *command.PutReferences) (co
 	return tx.changedResult(tx.now), nil
 }
 
-// validateReferences refuses what would leave two with one reference id. What is deleted gives way, and two may swap theirs.
+// validateReferences rejects a command that would give two users or two teams the same reference ID. The reference ID
+// of a deleted resource can be reused, and two resources can swap their reference IDs.
 func validateReferences(o *state.Organization, p *command.PutReferences) *directory.Error {
 	if len(p.References) > directory.MaxReferencesBatch {
 		return directory.Errorf(directory.KindTooLarge, "", "at most %d reference ids at a time", directory.MaxReferencesBatch)
 	}
-	seen := make(map[directory.Reference]bool, 2*len(p.References)) // by id, and by value
+	seen := make(map[directory.Reference]bool, 2*len(p.References)) // keyed both by ID and by value
 	for _, r := range p.References {
 		id, value := directory.Reference{Kind: r.Kind, ID: r.ID}, directory.Reference{Kind: r.Kind, Value: r.Value}
 		switch current := o.ReferenceID(r.Kind, r.ID); {
@@ -65,7 +66,7 @@ func validateReferences(o *state.Organization, p *command.PutReferences) *direct
 	return nil
 }
 
-// inheritReferenceID passes somebody's reference id on to the user who takes their place.
+// inheritReferenceID gives the reference ID of old to the user who replaces old, unless that user already has one.
 func inheritReferenceID(o *state.Organization, old, next *directory.User) {
 	if value := o.ReferenceID(directory.ReferenceUser, string(old.ID)); value != "" && o.ReferenceID(directory.ReferenceUser, string(next.ID)) == "" {
 		o.PutReference(directory.Reference{Kind: directory.ReferenceUser, ID: strings.Clone(string(next.ID)), Value: value})

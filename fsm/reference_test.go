@@ -10,7 +10,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// assignReferences gives users 0, 1, … these reference ids; "-" leaves one out.
+// assignReferences returns a command that assigns the reference IDs to users 0, 1, and so on. The value "-" skips a
+// user.
 func assignReferences(values ...string) *command.PutReferences {
 	p := new(command.PutReferences)
 	for i, value := range values {
@@ -29,7 +30,7 @@ func newReferenceLedger(t *testing.T) *ledger {
 	return l
 }
 
-// userEvents returns the events about users that a command causes, each with its reference id.
+// userEvents applies a command and returns the user events that it emits, each with its reference ID.
 func (l *ledger) userEvents(p command.Payload) (events []string) {
 	l.now++
 	before := l.fsm.View().EventsBefore(0)
@@ -60,7 +61,7 @@ func TestPutReferences_rejectsInvalidCommands(t *testing.T) {
 	}
 }
 
-// No event ends anything by a reference id that has passed to somebody else.
+// A deletion or erasure event never carries a reference ID that now belongs to another user.
 func TestPutReferences_events(t *testing.T) {
 	l := newReferenceLedger(t)
 	invited, provisioned := createUserCommand(3), createUserCommand(3)

@@ -41,7 +41,8 @@ func removeNode(tx *txn, p *command.RemoveNode) (command.Result, *directory.Erro
 	return tx.changedResult(next.Joined), nil
 }
 
-// allowNode forgets the node, so that its return is noted as that of a new one.
+// allowNode lets a removed node join again. It deletes the node's record, so that the node is recorded as new when it
+// returns.
 func allowNode(tx *txn, p *command.AllowNode) (command.Result, *directory.Error) {
 	if !tx.state.IsNodeRemoved(p.Name) {
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "no node %q was removed", p.Name)
@@ -71,7 +72,7 @@ func endQuiet(tx *txn, p *command.EndQuiet) (command.Result, *directory.Error) {
 }
 
 func noteBackup(tx *txn, p *command.NoteBackup) (command.Result, *directory.Error) {
-	at := min(p.Began, tx.now) // a node's clock may be ahead
+	at := min(p.Began, tx.now) // the node's clock may be ahead of the ledger's
 	if at <= tx.state.Backup().At {
 		return command.Result{}, nil
 	}

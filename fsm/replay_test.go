@@ -16,16 +16,16 @@ import (
 
 var update = flag.Bool("update", false, "write the golden replay anew")
 
-// replay is a log that is kept in the repository: one entry per line, in hex, and the digest after each entry. It begins
-// with golden commands of package command that make sense as one story, in the order of the seq that their expected versions
-// assume.
+// replay is a log that is checked into the repository, with one hex-encoded entry per line and the digest after each
+// entry. The log starts with a scenario: golden commands from package command, ordered so that each one finds the
+// version that it expects.
 type replay struct {
 	name     string
-	released bool // it never changes
+	released bool // if true, -update does not regenerate the files
 	scenario []string
 }
 
-// replays together apply every kind.
+// Together, the replays apply every kind of command.
 var replays = []replay{
 	{"replay", true, []string{
 		"raise_level", "create_organization", "update_organization", "create_client", "create_token", "put_connection", "create_user",
@@ -63,41 +63,41 @@ var replays = []replay{
 		"move_root", "move_root_2",
 	}},
 	{"replay_4_scim", true, []string{"raise_level_4", "create_organization", "step_scim", "step_scim_2", "put_request_4"}},
-	{"replay_4_raised", true, []string{ // somebody was taken from the identity provider before the level was there
+	{"replay_4_raised", true, []string{ // a user is converted from SCIM before the ledger reaches level 4
 		"raise_level", "create_organization", "update_organization", "create_client", "create_token", "put_connection", "create_user",
 		"replace_user", "create_group", "convert_users", "raise_level_4", "put_team", "put_team_2", "put_role", "change_grants",
 	}},
-	{"replay_4_invitations", true, []string{ // the invited person makes way for the identity provider's
+	{"replay_4_invitations", true, []string{ // a provisioned user replaces the invited user
 		"raise_level_4", "create_organization", "put_role", "put_team", "create_user_4", "send_invitation", "create_user",
 	}},
 	{"replay_5", true, []string{"raise_level_5", "create_organization", "create_key", "create_key_2", "open_key", "delete_key", "update_organization_3", "note_backup", "put_webhook", "create_user", "ack_webhook", "delete_webhook"}},
 	{"replay_5_people", true, []string{
 		"raise_level_5", "create_organization", "update_organization", "create_client", "create_token", "put_connection", "create_user", "move_user",
 	}},
-	{"replay_5_feed", true, []string{ // what the feed tells is in the digests
+	{"replay_5_feed", true, []string{ // the digests cover the feed's events
 		"raise_level_5", "create_organization", "update_organization", "put_connection", "put_role", "put_team", "put_team_2", "create_user",
 		"create_group", "update_group", "change_grants", "put_access", "delete_group", "delete_user", "erase_user", "delete_connection", "delete_organization",
 	}},
-	{"replay_6_losses", true, []string{ // the rules take a team, the group goes, and a part is given back
+	{"replay_6_losses", true, []string{ // new mappings revoke a team, the group is deleted, and part of the loss is restored
 		"raise_level_6", "create_organization", "update_organization", "put_role", "put_team", "put_team_2", "create_user", "change_grants", "create_group", "update_group",
 		"put_access", "delete_group", "restore_loss_2",
 	}},
 	{"replay_6", true, []string{"raise_level_6"}},
 	{"replay_6_others", true, []string{"raise_level_6", "create_organization", "put_webhook", "ack_webhook_2"}},
-	{"replay_6_connections", true, []string{ // the organization keeps what the request does not speak of
+	{"replay_6_connections", true, []string{ // the organization keeps the settings that the request omits
 		"raise_level_6", "create_organization_2", "put_application_2", "put_signing_key", "put_signing_key_2", "put_provider", "put_connection_3",
 		"put_domain", "look_domain", "put_connection_5", "put_request_5", "step_request", "step_request_2", "step_request_3",
 	}},
 	{"replay_6_region", true, []string{"raise_level_6", "note_nodes", "remove_node", "allow_node", "end_quiet"}},
 	{"replay_7", true, []string{"raise_level_7", "create_organization", "update_organization", "create_client", "create_token", "put_connection", "create_user", "replace_user", "delete_user", "erase_user"}},
-	{"replay_7_move", true, []string{ // it leaves, and comes back
+	{"replay_7_move", true, []string{ // the organization moves out and back in
 		"raise_level_7", "create_organization", "step_move", "step_move_2", "note_archive", "step_move_3", "step_move_4", "drop_parts", "stage_part", "arrive",
 		"create_user", "put_connection", "reseal", "delete_organization",
 	}},
 	{"replay_8", true, []string{"raise_level_8", "create_organization", "update_organization", "create_user", "put_references"}},
 	{"replay_8_brand", true, []string{"raise_level_8", "create_organization", "put_brand"}},
 	{"replay_8_import", true, []string{"raise_level_8", "create_organization", "put_connection", "import", "put_scim_id", "put_scim_path", "put_link"}},
-	{"replay_8_tokens", true, []string{ // a refresh token is used, and another one out of its turn
+	{"replay_8_tokens", true, []string{ // one refresh token is used in order and another out of order
 		"raise_level_8", "create_organization", "update_organization", "create_user", "put_connection_2", "put_application_4", "open_session_2",
 		"join_session_2", "rotate_refresh", "rotate_refresh_2", "put_signing_key_3",
 	}},
@@ -114,8 +114,8 @@ var replays = []replay{
 func (r replay) log() string     { return filepath.Join("testdata", r.name+".log") }
 func (r replay) digests() string { return filepath.Join("testdata", r.name+".digests") }
 
-// TestReplay_golden applies the logs that are kept in the repository and wants the digest that each entry had when it was
-// recorded. A difference means that this binary would disagree with the nodes that run an older release.
+// TestReplay_golden applies the checked-in logs and compares the digest after each entry with the recorded one. A
+// difference means that this binary would diverge from nodes that run an older release.
 func TestReplay_golden(t *testing.T) {
 	applied := make(map[command.Kind]int)
 	for _, r := range replays {
@@ -160,7 +160,7 @@ func (r replay) check(t *testing.T, applied map[command.Kind]int) {
 	}
 }
 
-// write records a new log: first the story, one entry for each command, then a random history.
+// write records a new log that consists of the scenario, with one entry per command, followed by random entries.
 func (r replay) write(t *testing.T) {
 	t.Helper()
 	f, w := newFSM(t), newGenerator(2024)
@@ -186,7 +186,7 @@ func (r replay) write(t *testing.T) {
 	}
 }
 
-// commands returns the bytes of the story.
+// commands returns the encoded commands of the scenario.
 func (r replay) commands(t *testing.T) [][]byte {
 	t.Helper()
 	var commands [][]byte
@@ -201,7 +201,7 @@ func (r replay) commands(t *testing.T) [][]byte {
 	return commands
 }
 
-// The golden commands are accepted as stories, so that the replays are worth something.
+// Every command of a scenario must succeed. Otherwise the replays would only exercise error paths.
 func TestReplay_scenariosAreAccepted(t *testing.T) {
 	for _, r := range replays {
 		f := newFSM(t)

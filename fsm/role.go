@@ -45,7 +45,7 @@ func deleteRole(tx *txn, p *command.DeleteRole) (command.Result, *directory.Erro
 	return tx.changedResult(role.Created), nil
 }
 
-// usedRoles lists the roles that somebody has, or would get by a group in either mode.
+// usedRoles returns the roles that are assigned to a user or that a group is mapped to in either mode.
 func usedRoles(o *state.Organization) (roles []directory.RoleID) {
 	settings := o.Rules().Settings()
 	for _, mapping := range slices.Concat(settings.Auto.Roles, settings.Manual.Roles) {
@@ -59,7 +59,7 @@ func usedRoles(o *state.Organization) (roles []directory.RoleID) {
 	return roles
 }
 
-// checkRoleExists refuses a role that does not exist.
+// checkRoleExists rejects a role that does not exist.
 func (tx *txn) checkRoleExists(field string, id directory.RoleID) *directory.Error {
 	if !tx.state.HasRole(id) {
 		return directory.Errorf(directory.KindInvalid, field, "there is no role %q", id)

@@ -22,7 +22,7 @@ func moveRoot(tx *txn, o *state.Organization, p *command.MoveRoot) (command.Resu
 		return command.Result{}, directory.Errorf(directory.KindStale, "", "the root user has another address by now")
 	case !directory.IsASCII(p.To) || directory.Fold(p.To) != p.To || len(p.To) > maxAddress || directory.EmailDomain(p.To) == "":
 		return command.Result{}, directory.Errorf(directory.KindInvalid, "email", "this is not an e-mail address")
-	case !ok || len(creds.Passkeys)+len(creds.Recovery) == 0: // nobody could sign in any more
+	case !ok || len(creds.Passkeys)+len(creds.Recovery) == 0: // the root user would be locked out
 		return command.Result{}, directory.Errorf(directory.KindConflict, "credentials", "the root user has neither passkey nor recovery code")
 	case !o.IsAvailableForRoot(p.To), tx.state.Level() >= command.TenthLevel && o.AddressInUse(p.To):
 		return command.Result{}, directory.Errorf(directory.KindConflict, "email", "this address is somebody's in the organization")
@@ -35,7 +35,7 @@ func moveRoot(tx *txn, o *state.Organization, p *command.MoveRoot) (command.Resu
 	clearCredentials(tx, o, old.RootEmail)
 	next := setRootAddress(tx, old, p.To, append(moves, directory.RootEmailChange{Seq: tx.seq, From: old.RootEmail, At: tx.now}))
 	tx.state.PutCredentials(o, &nextCreds)
-	if next.AccountKind(old.RootEmail) == directory.AccountBreakGlass { // which starts without credentials
+	if next.AccountKind(old.RootEmail) == directory.AccountBreakGlass { // the old address is now a break-glass account without credentials
 		tx.enqueueMessage(directory.Message{Kind: directory.MessageSetup, Subject: old.RootEmail})
 	}
 	tx.enqueueMessage(directory.Message{Kind: directory.MessageRootEmailChanged, Subject: old.RootEmail, Detail: p.To})
@@ -43,8 +43,9 @@ func moveRoot(tx *txn, o *state.Organization, p *command.MoveRoot) (command.Resu
 	return tx.changedResult(old.Created), nil
 }
 
-// checkRootAddressReserved refuses to give the root user's address to another user, who could not sign in with it. old is nil for a new user.
-// Users who have the address already can still be changed, so that the identity provider can deactivate them.
+// checkRootAddressReserved rejects a command that gives the root user's email address to another user, who could not
+// sign in with it. old is nil for a new user. Users who already have the address can still be updated, so that the
+// identity provider can deactivate them.
 func (tx *txn) checkRootAddressReserved(o *state.Organization, old, next *directory.User) *directory.Error {
 	root := o.Record().RootEmail
 	if tx.state.Level() < command.TenthLevel || next.Source == directory.SourceRoot || !next.HasAddress(root) || old != nil && old.HasAddress(root) {
@@ -53,15 +54,16 @@ func (tx *txn) checkRootAddressReserved(o *state.Organization, old, next *direct
 	return directory.Errorf(directory.KindConflict, "email", directory.RootAddressReserved)
 }
 
-// revertRootAddress gives the root user the address before a change again. Who made that change may have added passkeys before it, and the
-// address alone must not open the account: so all credentials go, and somebody who knows the holder mails a new set-up link.
+// revertRootAddress restores the email address that the root user had before the change with the given seq. Whoever
+// made that change may have added passkeys beforehand, and access to the mailbox alone must not unlock the account. So
+// all credentials are deleted, and someone who can vouch for the account holder has to send a new enrollment link.
 func revertRootAddress(tx *txn, o *state.Organization, seq uint64) (command.Result, *directory.Error) {
 	old, moves := o.Record(), o.Record().RevertibleRootEmailChanges(tx.now)
 	i := slices.IndexFunc(moves, func(m directory.RootEmailChange) bool { return m.Seq == seq })
 	if i < 0 {
 		return command.Result{}, directory.Errorf(directory.KindStale, "", "this change is older than a week, or does not count any more")
 	}
-	endLocalSessions(tx, o, &directory.Credentials{Email: old.RootEmail}) // even if it has come back to the same address
+	endLocalSessions(tx, o, &directory.Credentials{Email: old.RootEmail}) // even if the address ends up the same
 	clearCredentials(tx, o, old.RootEmail, moves[i].From)
 	setRootAddress(tx, old, moves[i].From, moves[:i])
 	tx.audit("root.taken_back", moves[i].From, "")
@@ -69,8 +71,8 @@ func revertRootAddress(tx *txn, o *state.Organization, seq uint64) (command.Resu
 	return tx.changedResult(old.Created), nil
 }
 
-// setRootAddress writes another address of the root user, and ends the user's sessions: a stolen one must not take the account along, and
-// applications learn the address at the next sign-in.
+// setRootAddress changes the root user's email address and ends the user's sessions. This keeps a stolen session from
+// carrying over to the new address, and applications learn the address at the next sign-in.
 func setRootAddress(tx *txn, old *directory.Organization, address string, moves []directory.RootEmailChange) *directory.Organization {
 	next := *old
 	next.RootEmail, next.RootMoves, next.Modified, next.Version = address, moves, tx.now, tx.seq
@@ -84,7 +86,7 @@ func setRootAddress(tx *txn, old *directory.Organization, address string, moves 
 	return &next
 }
 
-// clearCredentials removes all that addresses sign in with.
+// clearCredentials deletes all credentials of the given email addresses.
 func clearCredentials(tx *txn, o *state.Organization, addresses ...string) {
 	for _, address := range addresses {
 		tx.state.PutCredentials(o, &directory.Credentials{Organization: o.Record().ID, Email: address})

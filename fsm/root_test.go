@@ -14,7 +14,7 @@ const (
 	shared  = "it@acme.example"
 )
 
-// newRootUserLedger is an organization whose root user is signed in with a passkey and has a recovery code.
+// newRootUserLedger returns a ledger in which the root user is signed in with a passkey and has a recovery code.
 func newRootUserLedger(t *testing.T) *ledger {
 	l := newSessionLedger(t, 0)
 	l.do("", &command.RaiseLevel{Level: command.FourthLevel})
@@ -25,7 +25,7 @@ func newRootUserLedger(t *testing.T) *ledger {
 	return l
 }
 
-// setRootEmail has the operator choose the root user's address.
+// setRootEmail sets the root user's address as the operator.
 func (l *ledger) setRootEmail(address string) {
 	l.Helper()
 	org := l.organization("acme").Record()
@@ -46,8 +46,8 @@ func (l *ledger) moveRootCommand(from, to string, n int) *command.MoveRoot {
 	return &command.MoveRoot{From: from, To: to, Challenge: testHash(300 + n), ChallengeExpiry: l.now + 600_000_000}
 }
 
-// A founder moves the root account to a shared address: what it signs in with stays, its sessions end, and the founder's own address
-// is free for the identity provider.
+// A founder moves the root account to a shared address. The account keeps its credentials, its sessions end, and the
+// identity provider can then provision the founder's own address.
 func TestMoveRoot(t *testing.T) {
 	l := newRootUserLedger(t)
 	l.do("acme", l.moveRootCommand(founder, shared, 1))
@@ -75,7 +75,7 @@ func TestMoveRoot(t *testing.T) {
 	l.do("acme", &command.CreateUser{ID: "ada", Source: directory.SourceSCIM, UserFields: command.UserFields{
 		Active: true, UserName: founder, UserNameKey: founder, Emails: []string{founder}, Attributes: "{}",
 	}})
-	l.mustReject("acme", l.moveRootCommand(shared, founder, 2), directory.KindConflict) // who has it now could not sign in any more
+	l.mustReject("acme", l.moveRootCommand(shared, founder, 2), directory.KindConflict) // would lock out the user who now has the address
 	l.checkAndRestore()
 }
 
@@ -107,11 +107,12 @@ func TestMoveRoot_rejectsInvalidMoves(t *testing.T) {
 	l.do("acme", l.moveRootCommand(founder, shared, 1))
 	l.mustReject("acme", l.moveRootCommand(shared, "next@acme.example", 1), directory.KindReplayed)
 	l.do("acme", &command.DeleteCredentials{Email: shared})
-	l.mustReject("acme", l.moveRootCommand(shared, "next@acme.example", 2), directory.KindConflict) // nobody could sign in any more
+	l.mustReject("acme", l.moveRootCommand(shared, "next@acme.example", 2), directory.KindConflict) // without credentials, the root user could not sign in
 	l.checkAndRestore()
 }
 
-// Who had the address may say that it was somebody else, who then has nothing left of the account, whatever they changed since.
+// The holder of the old address can revert a move. The attacker then loses all credentials and sessions, whatever they
+// changed in the meantime.
 func TestMoveRoot_revertLocksOutNewAddress(t *testing.T) {
 	l := newRootUserLedger(t)
 	first := l.do("acme", l.moveRootCommand(founder, "eve@evil.example", 1)).Seq
@@ -128,12 +129,12 @@ func TestMoveRoot_revertLocksOutNewAddress(t *testing.T) {
 	if messages := l.messages(directory.MessageRootEmailReverted); !strings.Contains(messages, founder+" eve@other.example") {
 		t.Errorf("messages %q", messages)
 	}
-	l.mustReject("acme", &command.MoveRoot{Back: first}, directory.KindStale)  // once
-	l.mustReject("acme", &command.MoveRoot{Back: second}, directory.KindStale) // it does not count any more
+	l.mustReject("acme", &command.MoveRoot{Back: first}, directory.KindStale)  // already reverted
+	l.mustReject("acme", &command.MoveRoot{Back: second}, directory.KindStale) // discarded along with the first move
 	l.checkAndRestore()
 }
 
-// Who moves the account away and back again is signed out, too.
+// A revert also signs out an attacker who moved the account away and back again.
 func TestMoveRoot_revertToCurrentAddressEndsSessions(t *testing.T) {
 	l := newRootUserLedger(t)
 	first := l.do("acme", l.moveRootCommand(founder, "eve@evil.example", 1)).Seq
@@ -159,7 +160,7 @@ func TestMoveRoot_revertExpires(t *testing.T) {
 	if moves := l.organization("acme").Record().RootMoves; len(moves) != 1 {
 		t.Errorf("moves %+v", moves)
 	}
-	l.setRootEmail("operator@acme.example") // whose word counts
+	l.setRootEmail("operator@acme.example") // the operator's change cannot be reverted
 	l.mustReject("acme", &command.MoveRoot{Back: next}, directory.KindStale)
 	l.checkAndRestore()
 }

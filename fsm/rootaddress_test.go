@@ -7,7 +7,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-// fieldsWithEmails returns the fields of an active user with a name and addresses.
+// fieldsWithEmails returns the fields of an active user with the given name and email addresses.
 func fieldsWithEmails(name string, addresses ...string) command.UserFields {
 	return command.UserFields{Active: true, UserName: name, UserNameKey: name, Emails: addresses, Attributes: "{}"}
 }
@@ -45,7 +45,7 @@ func TestRootAddress_cannotBeAssignedToUsers(t *testing.T) {
 	}
 }
 
-// The operator can choose a user's address, for example when the root user's mailbox is lost.
+// The operator can make an existing user's address the root address, for example when the root user's mailbox is lost.
 func TestRootAddress_existingUserCanBeChanged(t *testing.T) {
 	l := newRootUserLedger(t)
 	l.do("", &command.RaiseLevel{Level: command.TenthLevel})

@@ -7,7 +7,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-// Whatever takes away a user's right to be signed in ends the sessions in the same entry.
+// Every command that revokes a user's access also ends the user's sessions in the same entry.
 func TestSessions_endWhenAccessIsRevoked(t *testing.T) {
 	for name, end := range map[string]command.Payload{
 		"deactivated":         &command.ReplaceUser{ID: userID(0), UserFields: testUserFields(0, false)},
@@ -65,7 +65,7 @@ func TestSessions_bounded(t *testing.T) {
 	}
 }
 
-// A session is gone from the ledger after its end, a bounded number of them per entry.
+// Expired sessions are removed from the ledger, but only a limited number per entry.
 func TestSessions_sweep(t *testing.T) {
 	l := newLedger(t).withAcme(10)
 	for n := range 400 {
@@ -114,7 +114,7 @@ func TestOpenSession_rejectsInvalidSignIns(t *testing.T) {
 	l.do("acme", l.signInCommand(1, 1))
 }
 
-// What was refused did not use up the sign-in transaction, so the person may try again.
+// A refused sign-in does not consume its transaction, so the user can try again.
 func TestOpenSession_refusalConsumesNothing(t *testing.T) {
 	l := newLedger(t).withAcme(1)
 	p := l.signInCommand(0, 0)
@@ -220,7 +220,7 @@ func TestGroups_rules(t *testing.T) {
 	l.mustReject("acme", &command.UpdateGroup{ID: "inner", Mode: 9}, directory.KindInvalid)
 	l.mustReject("acme", &command.UpdateGroup{ID: "inner", ExpectVersion: 1}, directory.KindStale)
 	l.mustReject("acme", &command.UpdateGroup{ID: "inner", Fields: &command.GroupFields{DisplayNameKey: "outer"}}, directory.KindConflict)
-	l.do("acme", delta(ids("outer"), nil)) // a cycle is the customer's affair
+	l.do("acme", delta(ids("outer"), nil)) // cycles between groups are allowed
 
 	deleted := l.do("acme", &command.DeleteGroup{ID: "inner"})
 	o := l.organization("acme")

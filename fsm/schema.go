@@ -40,7 +40,8 @@ func putSchema(tx *txn, o *state.Organization, p *command.PutSchema) (command.Re
 	return tx.changedResult(old.Created), nil
 }
 
-// validateSchema keeps the bounds, and the form of URN that deleteSchema searches for.
+// validateSchema checks the resource type, the size of the document and the form of the URN. deleteSchema relies on
+// that form when it searches for the URN.
 func validateSchema(p *command.PutSchema) *directory.Error {
 	switch {
 	case !directory.IsURN(p.URN):
@@ -53,7 +54,7 @@ func validateSchema(p *command.PutSchema) *directory.Error {
 	return nil
 }
 
-// checkCanCreateSchema checks what a new schema needs.
+// checkCanCreateSchema runs the checks that apply only to a schema that does not exist yet.
 func checkCanCreateSchema(o *state.Organization, p *command.PutSchema) *directory.Error {
 	if p.ExpectVersion != 0 {
 		return directory.Errorf(directory.KindNotFound, "", "there is no schema %q", p.URN)
@@ -84,8 +85,8 @@ func deleteSchema(tx *txn, o *state.Organization, p *command.DeleteSchema) (comm
 	return tx.changedResult(schema.Created), nil
 }
 
-// findResourceUsingSchema finds a user or group that holds values of a schema. Quotes inside of a text are escaped and the URN is not, so
-// what is found is a member of the document.
+// findResourceUsingSchema returns a user or group that has values for a schema. A substring search is enough, because
+// quotes inside JSON strings are escaped and the URN never is, so a match is always an object key.
 func findResourceUsingSchema(o *state.Organization, schema *directory.Schema) (directory.ResourceID, bool) {
 	key := `"` + schema.URN + `":{`
 	if schema.Resource == "Group" {

@@ -72,7 +72,8 @@ func TestSchemas_rules(t *testing.T) {
 	}
 }
 
-// A schema stays while it has values; the same text in a value, or at a resource of the other type, is none.
+// A schema cannot be deleted while a resource has values for it. The URN does not count as a use if it appears inside a
+// string value or in a resource of the other type.
 func TestDeleteSchema_inUse(t *testing.T) {
 	l := newLedger(t).withAcme(2)
 	l.do("acme", putEmployee("{}"))

@@ -8,7 +8,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-// A search finds what a scan finds, from any place on, after every kind of change to a user.
+// A search returns the same users as a full scan, from any starting position and after every kind of change to a user.
 func TestUsersMentioning(t *testing.T) {
 	l := newLedger(t).withAcme(40)
 	rename := func(i int, display string, emails ...string) {
@@ -47,7 +47,7 @@ func TestUsersMentioning(t *testing.T) {
 	}
 }
 
-// BenchmarkUsersMentioning searches an organization of 200,000 people.
+// BenchmarkUsersMentioning searches an organization with 200,000 users.
 func BenchmarkUsersMentioning(b *testing.B) {
 	l := newBenchLedger(b, 200_000)
 	o := l.organization("organization-00000000-0000-0000-0000")

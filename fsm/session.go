@@ -41,12 +41,14 @@ func openSession(tx *txn, o *state.Organization, p *command.OpenSession) (comman
 	return tx.changedResult(tx.now), nil
 }
 
-// suspendedError refuses somebody who may sign in again when the organization comes back. Services know it by its field.
+// suspendedError returns the refusal for a user who cannot sign in until the organization is resumed. Services
+// recognize it by its field.
 func suspendedError() *directory.Error {
 	return directory.Errorf(directory.KindForbidden, "suspended", "the organization is suspended")
 }
 
-// checkSingleUse refuses what may be used once, but was used already or came too late.
+// checkSingleUse rejects a single-use value that has already been used or has expired. noun names the value in the
+// error message.
 func (tx *txn) checkSingleUse(hash directory.Hash, expires directory.Time, noun string) *directory.Error {
 	if tx.state.TransactionUsed(hash) {
 		return directory.Errorf(directory.KindReplayed, "", "this %s was already used", noun)
@@ -64,7 +66,7 @@ func (tx *txn) checkSessionHashUnused(hash directory.Hash) *directory.Error {
 	return nil
 }
 
-// linkIdentity ties the identity to the user where it is not tied yet, and reports whether it was not.
+// linkIdentity links an identity to a user unless it is already linked, and reports whether it created the link.
 func linkIdentity(tx *txn, o *state.Organization, p *directory.Link) (bool, *directory.Error) {
 	link, linked := o.Link(p.Connection, p.Issuer, p.Subject)
 	if linked && link.User != p.User {
@@ -89,7 +91,8 @@ func setSessionDetails(session *directory.Session, details *command.SessionDetai
 	session.Agent, session.Address = details.Agent, details.Address
 }
 
-// createSession opens a session for a user and returns it. The oldest sessions over the bound end. An invited person counts as having come.
+// createSession stores a new session for a user and returns it. If the user is at the session limit, the oldest
+// sessions are ended. A pending invitation of the user counts as accepted.
 func (tx *txn) createSession(o *state.Organization, user *directory.User, session directory.Session) *directory.Session {
 	sessions := slices.Collect(o.SessionsOf(user.Number))
 	for i := 0; len(sessions)-i >= directory.MaxSessionsPerUser; i++ {
@@ -135,8 +138,8 @@ func endSessions(tx *txn, o *state.Organization, p *command.EndSessions) (comman
 	return tx.changedResult(tx.now), nil
 }
 
-// auditEndedSessions says whose sessions an owner ended, and why. People who sign out, here or at their provider, would leave no room
-// for anything else.
+// auditEndedSessions records in the audit log whose sessions were ended and why. It skips users who sign themselves
+// out, here or at their identity provider, because those rows would crowd out all others.
 func (tx *txn) auditEndedSessions(p *command.EndSessions) {
 	subject := "all"
 	switch {
@@ -152,7 +155,7 @@ func (tx *txn) auditEndedSessions(p *command.EndSessions) {
 	tx.audit("sessions.ended", subject, p.Cause)
 }
 
-// validateSessionSelector wants a command that says whose sessions it means.
+// validateSessionSelector checks that the command selects either all sessions or specific ones, but not both.
 func validateSessionSelector(p *command.EndSessions) *directory.Error {
 	hasFilter := p.ID != "" || p.User != "" || p.Connection != ""
 	switch {
@@ -164,7 +167,7 @@ func validateSessionSelector(p *command.EndSessions) *directory.Error {
 	return nil
 }
 
-// deleteSelectedSessions ends the sessions that are meant and counts them.
+// deleteSelectedSessions ends the sessions that the command selects and returns their number.
 func deleteSelectedSessions(tx *txn, o *state.Organization, p *command.EndSessions) int {
 	if p.All {
 		return tx.state.DeleteAllSessions(o)
@@ -176,7 +179,7 @@ func deleteSelectedSessions(tx *txn, o *state.Organization, p *command.EndSessio
 	return len(ended)
 }
 
-// findMatchingSessions collects the sessions that match every field that is set, by the narrowest index.
+// findMatchingSessions returns the sessions that match every field that is set in p. It uses the most selective index.
 func findMatchingSessions(tx *txn, o *state.Organization, p *command.EndSessions) []*directory.Session {
 	var candidates []*directory.Session
 	switch {
@@ -212,8 +215,8 @@ func touchSessions(tx *txn, p *command.TouchSessions) (command.Result, *director
 	return command.Result{Changed: changed}, nil
 }
 
-// touchSession notes one use and reports whether it was news. A service's clock may be ahead of the ledger's, a use may not; and
-// a use after the session's end is none.
+// touchSession records a use of a session and reports whether it is newer than the last recorded use. The time is
+// capped at the ledger's, because the service's clock may be ahead. A use after the session has expired is ignored.
 func touchSession(tx *txn, use *command.SessionUse) bool {
 	session, ok := tx.state.Session(use.Hash)
 	at := min(use.At, tx.now)

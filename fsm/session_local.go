@@ -8,8 +8,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// rootKey is the folded user name of the root user, which is no address. Should somebody have it, the root user's id, which
-// nobody knows beforehand, is added to it.
+// rootKey is the folded user name of the root user. It cannot be an email address. If another user already has this
+// name, the root user's ID, which is unpredictable, is appended to it.
 const rootKey = "\x00root"
 
 func openLocalSession(tx *txn, o *state.Organization, p *command.OpenLocalSession) (command.Result, *directory.Error) {
@@ -61,8 +61,8 @@ func uniqueRootKey(o *state.Organization, id directory.ResourceID) string {
 	return rootKey
 }
 
-// stands says what the address is to the organization; unknown people are refused, and invited people who must use the identity
-// provider.
+// authorizeLocalSignIn returns the kind of account that signs in with the email address. It rejects unknown addresses,
+// and invited users who must sign in through the identity provider.
 func authorizeLocalSignIn(tx *txn, o *state.Organization, p *command.OpenLocalSession) (directory.AccountKind, *directory.Error) {
 	kind, user := o.AccountKind(p.Email)
 	if kind == directory.AccountRoot || kind == directory.AccountBreakGlass {
@@ -80,7 +80,8 @@ func authorizeLocalSignIn(tx *txn, o *state.Organization, p *command.OpenLocalSe
 	return directory.AccountInvited, nil
 }
 
-// useCredentials returns the credentials after their use, nil where none was named.
+// useCredentials returns the credentials as they are after the sign-in, with the recovery code removed or the passkey's
+// counter updated. It returns nil if the command uses neither.
 func useCredentials(tx *txn, o *state.Organization, p *command.OpenLocalSession) (*directory.Credentials, *directory.Error) {
 	recovery := p.Recovery != directory.Hash{}
 	if !recovery && p.Passkey == "" {
@@ -109,7 +110,8 @@ func useCredentials(tx *txn, o *state.Organization, p *command.OpenLocalSession)
 	return &next, nil
 }
 
-// ensureRootUser returns the organization's root user at its present address; it is made with the id where there is none.
+// ensureRootUser returns the organization's root user, updated to the current root address. If the user does not exist
+// yet, it is created with the given ID.
 func ensureRootUser(tx *txn, o *state.Organization, id directory.ResourceID) (*directory.User, *directory.Error) {
 	address := o.Record().RootEmail
 	old, exists := o.RootUser()

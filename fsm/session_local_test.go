@@ -8,7 +8,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-// localSignIn makes a sign-in of an address whose session and challenge have the number n.
+// localSignIn returns a command that signs in an address locally. The session and the challenge are derived from n.
 func (l *ledger) localSignIn(n int, address string) *command.OpenLocalSession {
 	return &command.OpenLocalSession{
 		ID: directory.SessionID(fmt.Sprint("session-", n)), Hash: testHash(n), Email: address, User: "root-1", Challenge: testHash(20_000 + n),
@@ -16,14 +16,14 @@ func (l *ledger) localSignIn(n int, address string) *command.OpenLocalSession {
 	}
 }
 
-// invite adds an invited person whose user name is the address.
+// invite creates an invited user whose user name is the address.
 func (l *ledger) invite(id directory.ResourceID, address string) {
 	l.do("acme", &command.CreateUser{ID: id, Source: directory.SourceInvited, UserFields: command.UserFields{
 		Active: true, UserName: address, UserNameKey: address, Emails: []string{address}, Attributes: "{}",
 	}})
 }
 
-// updateAcme updates the organization.
+// updateAcme resets the organization to its default fields, as modified by change.
 func (l *ledger) updateAcme(change func(*command.OrganizationFields)) {
 	fields := command.OrganizationFields{
 		Slug: "acme", Name: "Acme", Domains: []string{"acme.example"}, Profile: directory.ProfileInterop, RootEmail: "root@acme.example",
@@ -65,7 +65,7 @@ func TestOpenLocalSession_root(t *testing.T) {
 	l.checkAndRestore()
 }
 
-// A user who took the root user's key cannot keep it out.
+// A user who holds the root user's name key cannot block the root user's sign-in.
 func TestOpenLocalSession_rootKeyTaken(t *testing.T) {
 	l := newSessionLedger(t, 0)
 	squatter := testUserFields(0, true)
@@ -78,7 +78,7 @@ func TestOpenLocalSession_rootKeyTaken(t *testing.T) {
 	l.checkAndRestore()
 }
 
-// The root user stays as it is, whatever is done to users.
+// The root user cannot be deleted, converted or renamed like other users.
 func TestRootUser_cannotBeDeletedConvertedOrRenamed(t *testing.T) {
 	l := newSessionLedger(t, 1)
 	l.do("acme", l.localSignIn(0, "root@acme.example"))
@@ -122,7 +122,7 @@ func TestOpenLocalSession_rejectsInvalidSignIns(t *testing.T) {
 		})
 	}
 	l.mustReject("nowhere", l.localSignIn(1, "root@acme.example"), directory.KindNotFound)
-	l.do("acme", l.localSignIn(1, "root@acme.example")) // no refusal consumed the challenge
+	l.do("acme", l.localSignIn(1, "root@acme.example")) // the refused sign-ins did not consume the challenge
 }
 
 func TestOpenLocalSession_invited(t *testing.T) {
@@ -146,7 +146,7 @@ func TestOpenLocalSession_invited(t *testing.T) {
 		ID: "connection", Issuer: "https://idp.example", ClientID: "client",
 		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
 	})
-	l.do("acme", signInAs(4, "ann", "ann@acme.example")) // nothing is required while no connection is on
+	l.do("acme", signInAs(4, "ann", "ann@acme.example")) // SSO is not required while no connection is enabled
 	l.checkAndRestore()
 }
 

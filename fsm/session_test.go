@@ -10,8 +10,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// newSessionLedger makes acme on a ledger of level 2, with a root address and two applications, the first of which wants to hear of
-// logouts.
+// newSessionLedger returns a ledger at level 2 with the organization acme, a root address and two applications. Only
+// the first application has a back-channel logout URI.
 func newSessionLedger(t testing.TB, users int) *ledger {
 	l := newLedger(t)
 	l.do("", &command.RaiseLevel{Level: 2})
@@ -29,7 +29,7 @@ func (l *ledger) joinSessionCommand(session int, application directory.Applicati
 	return &command.JoinSession{Session: testHash(session), Application: application, Code: testHash(10_000 + code), CodeExpiry: l.now + 60_000_000}
 }
 
-// messages returns what waits for delivery as text, without what was left by the time before.
+// messages formats the pending outbox messages of the given kind.
 func (l *ledger) messages(kind directory.MessageKind) string {
 	var list []string
 	for message := range l.fsm.View().Messages() {
@@ -50,7 +50,7 @@ func (l *ledger) sessions() string {
 	return strings.Join(list, " ")
 }
 
-// checkAndRestore checks the ledger, and goes on with a restored one.
+// checkAndRestore checks the ledger's consistency and then replaces the FSM with one restored from a snapshot.
 func (l *ledger) checkAndRestore() {
 	l.Helper()
 	if err := l.fsm.View().Check(); err != nil {
@@ -59,7 +59,7 @@ func (l *ledger) checkAndRestore() {
 	l.fsm = cloneViaSnapshot(l, l.fsm)
 }
 
-// detailedSignIn is a sign-in that the provider told much about.
+// detailedSignIn is like signInCommand, but also sets the identity provider's session ID and other optional details.
 func (l *ledger) detailedSignIn(i, n int) *command.OpenSession {
 	p := l.signInCommand(i, n)
 	p.ProviderSID, p.Context, p.Authed = fmt.Sprint("sid-", n), "urn:mfa", l.now-1
@@ -90,7 +90,7 @@ func TestOpenSession_keepsDetails(t *testing.T) {
 	}
 }
 
-// On a ledger of level 1 a sign-in leaves what the first release left, whatever it carries.
+// At level 1, a sign-in stores exactly what the first release stored, even if the command has more details.
 func TestOpenSession_levelOne(t *testing.T) {
 	plain, detailed := newLedger(t).withAcme(1), newLedger(t).withAcme(1)
 	plain.do("acme", plain.signInCommand(0, 0))
@@ -165,7 +165,7 @@ func TestEndSessions_rules(t *testing.T) {
 	l.mustReject("acme", &once, directory.KindReplayed)
 	once.ProviderSID = ""
 	once.Subject, once.Connection = "x", ""
-	l.mustReject("acme", &once, directory.KindReplayed) // whatever else is wrong
+	l.mustReject("acme", &once, directory.KindReplayed) // the replay is detected before other errors
 	once.Once, once.Connection, once.Subject = testHash(78), "connection", "nobody"
 	if r := l.do("acme", &once); !r.Changed {
 		t.Error("a logout that ends nothing is used up, too")
@@ -210,7 +210,7 @@ func TestTouchSessions(t *testing.T) {
 	l.checkAndRestore()
 }
 
-// A use that came before the end counts, even if it is written down after it; one after the end does not.
+// A use before the idle timeout extends the session, even if it is recorded after the timeout. A later use does not.
 func TestTouchSessions_atIdleTimeout(t *testing.T) {
 	for at, want := range map[directory.Time]bool{599_999_999: true, 600_000_000: false} {
 		l := newSessionLedger(t, 1)
@@ -218,7 +218,7 @@ func TestTouchSessions_atIdleTimeout(t *testing.T) {
 		opened := l.now
 		session, _ := l.fsm.View().Session(testHash(0))
 		l.now += 700_000_000
-		fork := l.fsm.View().Fork() // the sweep is late there
+		fork := l.fsm.View().Fork() // the fork has not swept the session yet
 		tx := newTxn(fork, &command.Command{})
 		tx.now = l.now
 		if got := touchSession(tx, &command.SessionUse{Hash: session.Hash, At: opened + at}); got != want {
@@ -258,7 +258,7 @@ func TestJoinSession(t *testing.T) {
 	l.checkAndRestore()
 }
 
-// However a session ends, the applications that know of it hear of it.
+// Applications that joined a session are notified when it ends, whatever the cause.
 func TestSessions_endNotifiesApplications(t *testing.T) {
 	for name, end := range map[string]command.Payload{
 		"deactivated":          &command.ReplaceUser{ID: userID(0), UserFields: testUserFields(0, false)},

@@ -53,7 +53,8 @@ func TestPutSettings(t *testing.T) {
 	}
 }
 
-// Of two who put something that neither has seen, the later one is refused, and reads first. A ledger of an older level takes both.
+// If two callers create the same record without an expected version, the second is rejected and must read the record
+// first. Below level 3, both succeed.
 func TestPut_secondBlindWriteIsRejected(t *testing.T) {
 	for level, later := range map[uint64]directory.Kind{command.SecondLevel: 0, command.ThirdLevel: directory.KindStale} {
 		l := newLedger(t).withAcme(0)
@@ -72,7 +73,7 @@ func TestPut_secondBlindWriteIsRejected(t *testing.T) {
 	}
 }
 
-// What leads to active SCIM is decided step by step; the services decide who may take one.
+// The ledger enforces the order of the steps toward active SCIM. The services decide who may take each step.
 func TestOrganizations_provisioning(t *testing.T) {
 	l := newLedger(t).withAcme(0)
 	put := func(state directory.ProvisioningState) *command.UpdateOrganization {

@@ -6,7 +6,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// logSignIn writes the row of a session that was just opened. The address is that of the root user or of break glass.
+// logSignIn adds a newly opened session to the sign-in log. email is set only for the root user and break-glass
+// accounts.
 func (tx *txn) logSignIn(o *state.Organization, session *directory.Session, email, measures string, linked bool) {
 	if tx.state.Level() < command.SecondLevel {
 		return
@@ -29,7 +30,7 @@ func recordRefusals(tx *txn, o *state.Organization, p *command.RecordRefusals) (
 	written := false
 	for i, row := range p.Rows {
 		if row.User != "" && !isExistingOrRestorable(o, row.User) {
-			continue // erased meanwhile, and the row with it
+			continue // the user has since been erased, so drop the row
 		}
 		if row.User == "" && tx.state.NameErasedSince(o, row.Email, row.At) {
 			continue
@@ -48,7 +49,7 @@ func recordRefusals(tx *txn, o *state.Organization, p *command.RecordRefusals) (
 	return tx.changedResult(tx.now), nil
 }
 
-// isExistingOrRestorable reports whether a user is there, or may be restored.
+// isExistingOrRestorable reports whether a user exists, or was deleted and can still be restored.
 func isExistingOrRestorable(o *state.Organization, id directory.ResourceID) bool {
 	if _, ok := o.User(id); ok {
 		return true

@@ -10,7 +10,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-// signIns returns the log of sign-ins, newest first, as texts of what a test may care for.
+// signIns returns the sign-in log, newest first, with the relevant fields of each row formatted as a string.
 func (l *ledger) signIns() (rows []string) {
 	for row := range l.organization("acme").SignInsAndRefusals() {
 		text := fmt.Sprint(row.Method, " ", row.User, " ", row.Reason, row.Session)
@@ -27,7 +27,8 @@ func (l *ledger) signIns() (rows []string) {
 	return rows
 }
 
-// Who signs in is written down with the session: the first time with the link that it made, and the way.
+// Each new session adds a row with the user and the sign-in method. The first sign-in also records that it linked the
+// account.
 func TestSignIns_oneForEachSession(t *testing.T) {
 	l := newSessionLedger(t, 1)
 	l.do("acme", l.detailedSignIn(0, 0))
@@ -57,7 +58,7 @@ func TestSignIns_oneForEachSession(t *testing.T) {
 	l.checkAndRestore()
 }
 
-// The ledger takes what services tell of refusals, and nothing that it knows better.
+// The ledger stores the refusals that services report, but overrides the fields that it determines itself.
 func TestRecordRefusals(t *testing.T) {
 	l := newSessionLedger(t, 3)
 	l.do("acme", &command.DeleteUser{ID: userID(1)})
@@ -106,7 +107,8 @@ func TestRecordRefusals(t *testing.T) {
 	l.checkAndRestore()
 }
 
-// Somebody who is erased is in no log of sign-ins any more, by whichever way; somebody who may come back is.
+// An erased user is removed from the sign-in log, however the erasure happens. A deleted user who can still be restored
+// stays in it.
 func TestSignIns_erased(t *testing.T) {
 	for name, erase := range map[string]func(l *ledger){
 		"at once":      func(l *ledger) { l.do("acme", &command.DeleteUser{ID: userID(0), Erase: true}) },
@@ -134,7 +136,7 @@ func TestSignIns_erased(t *testing.T) {
 	}
 }
 
-// A ledger of level 1 has no log of sign-ins.
+// There is no sign-in log at level 1.
 func TestSignIns_notInLevelOne(t *testing.T) {
 	l := newLedger(t).withAcme(1)
 	l.do("acme", l.signInCommand(0, 0))
@@ -143,7 +145,7 @@ func TestSignIns_notInLevelOne(t *testing.T) {
 	}
 }
 
-// A user who is made by signing in is in the audit log; one whom the identity provider brings is not.
+// A user who is created at sign-in appears in the audit log. A user who is provisioned through SCIM does not.
 func TestAudit_justInTime(t *testing.T) {
 	l := newLedger(t).raiseToLevel2().withAcme(1)
 	l.do("acme", &command.CreateUser{ID: "new", Source: directory.SourceJIT, UserFields: testUserFields(5, true)})

@@ -20,7 +20,7 @@ func stageMembers(tx *txn, o *state.Organization, p *command.StageMembers) (comm
 	next := &directory.StagedChange{ID: p.Change, Organization: tx.organizationID, Expires: tx.now + directory.StagedTTL}
 	changes, numbers := o.StagedCounts()
 	if old, ok := o.StagedChange(p.Change); ok {
-		next.Parts = slices.Clip(old.Parts) // what is appended goes into a new list
+		next.Parts = slices.Clip(old.Parts) // make the append below copy the shared slice
 		changes--
 	}
 	next.Parts = append(next.Parts, part)
@@ -36,7 +36,7 @@ func stageMembers(tx *txn, o *state.Organization, p *command.StageMembers) (comm
 	return tx.changedResult(tx.now), nil
 }
 
-// dropStagedChange drops a staged change that took effect; nil is none.
+// dropStagedChange deletes a staged change after it has been applied. It does nothing if change is nil.
 func (tx *txn) dropStagedChange(o *state.Organization, change *directory.StagedChange) {
 	if change != nil {
 		state.StagedChanges.Delete(o, change)

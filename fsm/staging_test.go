@@ -18,7 +18,7 @@ func userIDs(from, to int) (ids []directory.ResourceID) {
 	return ids
 }
 
-// members returns the ids of a group's members, in order of creation.
+// members returns the IDs of a group's members, in order of creation.
 func (l *ledger) members(id directory.ResourceID) (ids []directory.ResourceID) {
 	l.Helper()
 	o := l.organization("acme")
@@ -51,14 +51,14 @@ func TestStaged_createsGroup(t *testing.T) {
 	l := newLedger(t).withAcme(6)
 	l.do("acme", &command.StageMembers{Change: testChangeID(1), Add: userIDs(2, 4)})
 	l.do("acme", &command.StageMembers{Change: testChangeID(1), Add: append(userIDs(4, 6), userIDs(2, 3)...), Remove: userIDs(0, 1)})
-	l.do("acme", &command.DeleteUser{ID: userID(3)}) // gone meanwhile: left out
+	l.do("acme", &command.DeleteUser{ID: userID(3)}) // deleted after staging, so not added
 	l.fsm = cloneViaSnapshot(t, l.fsm)
 	l.do("acme", &command.CreateGroup{
 		ID: "group", Source: directory.SourceSCIM, GroupFields: command.GroupFields{DisplayNameKey: "group"},
 		Members: append(userIDs(0, 1), userID(4)), Staged: testChangeID(1),
 	})
 	l.wantMembers("group", userID(0), userID(2), userID(4), userID(5))
-	l.mustReject("acme", &command.UpdateGroup{ID: "group", Staged: testChangeID(1)}, directory.KindStale) // used up
+	l.mustReject("acme", &command.UpdateGroup{ID: "group", Staged: testChangeID(1)}, directory.KindStale) // already consumed
 }
 
 func TestStaged_updatesGroup(t *testing.T) {
@@ -124,7 +124,7 @@ func TestStageMembers_limitsParts(t *testing.T) {
 	l.mustReject("acme", &command.StageMembers{Change: testChangeID(1)}, directory.KindTooLarge)
 }
 
-// A change is forgotten a while after its last part.
+// A staged change expires a fixed time after its last part.
 func TestStaged_expires(t *testing.T) {
 	l := newLedger(t).withAcme(1)
 	l.do("acme", &command.StageMembers{Change: testChangeID(1), Add: userIDs(0, 1)})
@@ -166,7 +166,7 @@ func TestStageMembers_limitsMembers(t *testing.T) {
 	l.do("acme", &command.StageMembers{Change: testChangeID(4), Add: userIDs(0, 1)})
 }
 
-// BenchmarkStagedGroup makes a group of 100,000 members: staged in parts, then made by one command.
+// BenchmarkStagedGroup stages 100,000 members in parts and then creates their group with one command.
 func BenchmarkStagedGroup(b *testing.B) {
 	const size, part = 100_000, directory.MaxStagedIDs
 	l := newBenchLedger(b, size)

@@ -19,7 +19,7 @@ import (
 	"domicile/internal/ui/uitest"
 )
 
-// readStoredFormats returns the stored format for each current one.
+// readStoredFormats returns a map from each current error format to the format that the ledger stores.
 func readStoredFormats(t *testing.T) (table map[string]string) {
 	t.Helper()
 	data, err := os.ReadFile("directory/storedformats.json")

@@ -6,12 +6,13 @@ import (
 	"domicile/fsm/state"
 )
 
-// syncSubject is the resource that a command was about, for the sync log. The zero value is none in particular.
+// A syncSubject identifies the resource that a command affected, for the sync log. The zero value means no specific
+// resource.
 type syncSubject struct {
 	resource string
 	id       directory.ResourceID
 	name     string
-	document string // what was stored; empty where the command stored none
+	document string // the stored document; empty if the command stored none
 }
 
 func userSubject(u *directory.User, document string) syncSubject {
@@ -22,14 +23,13 @@ func groupSubject(g *directory.Group) syncSubject {
 	return syncSubject{"Group", g.ID, g.DisplayName, g.Attributes}
 }
 
-// withoutDocument is the subject without its document.
 func (s syncSubject) withoutDocument() syncSubject {
 	s.document = ""
 	return s
 }
 
-// logSyncNote writes the row of a command that was applied. Its document shares memory with the command; the log copies the other
-// texts, which stay when the document goes.
+// logSyncNote writes the sync log row for an applied command. The row's document shares memory with the command. The
+// other strings are copied, because they stay in the log after the document is dropped.
 func (tx *txn) logSyncNote(note *directory.SyncNote, changed bool) {
 	row := directory.SyncRow{
 		Actor: tx.actor, Resource: tx.subject.resource, ID: tx.subject.id, Name: tx.subject.name, Changed: changed, SyncNote: *note,
@@ -38,7 +38,7 @@ func (tx *txn) logSyncNote(note *directory.SyncNote, changed bool) {
 	tx.appendSyncRow(row)
 }
 
-// appendSyncRow appends a row to the organization's sync log, where there still is one.
+// appendSyncRow appends a row to the organization's sync log. It does nothing if the organization no longer exists.
 func (tx *txn) appendSyncRow(row directory.SyncRow) {
 	o, refusal := tx.organization()
 	if refusal != nil {

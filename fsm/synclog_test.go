@@ -10,7 +10,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-// applyWithNote applies a command with a note.
+// applyWithNote applies a command that carries a sync log note.
 func (l *ledger) applyWithNote(p command.Payload, note directory.SyncNote) command.Result {
 	c := l.command("acme", p)
 	c.Actor, c.Note = "token:1", &note
@@ -128,7 +128,7 @@ func TestMarkNotified_rules(t *testing.T) {
 	}
 }
 
-// A retry writes no second row, and a refusal none at all.
+// A retry does not write a second row, and a rejected command writes no row.
 func TestNote_isWrittenOnce(t *testing.T) {
 	l := newLedger(t).withAcme(1)
 	c := l.command("acme", createUserCommand(1))

@@ -40,8 +40,8 @@ func putTeam(tx *txn, o *state.Organization, p *command.PutTeam) (command.Result
 	return tx.changedResult(next.Created), nil
 }
 
-// checkTeamNameAvailable refuses a name that another team has. Teams that groups make come as the identity provider names them: theirs may be the
-// name of another one, which lists show.
+// checkTeamNameAvailable rejects a name that another team has. Teams that are created from groups are never checked,
+// because the identity provider names them, so lists can still show duplicate names.
 func checkTeamNameAvailable(o *state.Organization, team *directory.Team) *directory.Error {
 	for other := range o.StoredTeamsByName(team.NameKey) {
 		if _, fromGroup := teamSourceGroup(o, other.ID); !fromGroup && other.ID != team.ID {
@@ -73,7 +73,7 @@ func deleteTeam(tx *txn, o *state.Organization, p *command.DeleteTeam) (command.
 	return tx.changedResult(team.Created), nil
 }
 
-// teamSourceGroup finds the group that makes a team now.
+// teamSourceGroup returns the group from which a team is currently created, if any.
 func teamSourceGroup(o *state.Organization, id directory.TeamID) (*directory.Group, bool) {
 	group, ok := o.GroupOfTeam(id)
 	if !ok {
@@ -82,7 +82,8 @@ func teamSourceGroup(o *state.Organization, id directory.TeamID) (*directory.Gro
 	return group, o.Rules().HasAutoTeam(group)
 }
 
-// ensureTeamStored keeps a team that only its group makes, because somebody is given a place in it by hand.
+// ensureTeamStored stores a record for a team that so far is only derived from its group. The record is needed once a
+// member is added manually.
 func (tx *txn) ensureTeamStored(o *state.Organization, id directory.TeamID) {
 	if _, stored := o.StoredTeam(id); stored {
 		return
@@ -94,7 +95,8 @@ func (tx *txn) ensureTeamStored(o *state.Organization, id directory.TeamID) {
 	}
 }
 
-// syncTeamName gives what is kept of the team that a group makes the group's present name, so that it has it when the group is gone.
+// syncTeamName copies a group's current name to the stored record of its team, so that the team keeps that name if the
+// group is deleted.
 func (tx *txn) syncTeamName(o *state.Organization, group *directory.Group) {
 	if o.StoredTeamCount() == 0 || !o.Rules().HasAutoTeam(group) {
 		return

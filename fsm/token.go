@@ -9,7 +9,7 @@ import (
 	"domicile/fsm/state"
 )
 
-// maxIP bounds the text of an address, zone included.
+// maxIP is the maximum length of an IP address string, including its zone.
 const maxIP = 64
 
 func createToken(tx *txn, o *state.Organization, p *command.CreateToken) (command.Result, *directory.Error) {
@@ -30,13 +30,14 @@ func createToken(tx *txn, o *state.Organization, p *command.CreateToken) (comman
 	for i := range p.Tokens {
 		addToken(tx, o, &p.Tokens[i])
 	}
-	if first := &p.Tokens[0]; first.Kind == directory.TokenBearer { // OAuth clients get theirs by the hour
+	if first := &p.Tokens[0]; first.Kind == directory.TokenBearer { // OAuth tokens are issued hourly and are not audited
 		tx.audit("token.created", string(first.ID), first.Name)
 	}
 	return tx.changedResult(tx.now), nil
 }
 
-// validateTokenSet wants one token, or an access and a refresh token of one client.
+// validateTokenSet checks that tokens is either a single token, or an access token and a refresh token for the same
+// client.
 func validateTokenSet(tokens []command.NewToken) *directory.Error {
 	for i := range tokens {
 		if !tokens[i].Kind.Valid() {
@@ -53,7 +54,7 @@ func validateTokenSet(tokens []command.NewToken) *directory.Error {
 	return nil
 }
 
-// validateNewToken checks one new token against the ledger and those before it in the same command.
+// validateNewToken checks a new token against the ledger and against the earlier tokens of the same command.
 func validateNewToken(tx *txn, o *state.Organization, t *command.NewToken, earlier []command.NewToken) *directory.Error {
 	_, idTaken := o.Token(t.ID)
 	_, hashTaken := tx.state.TokenByHash(t.Hash)
@@ -77,7 +78,8 @@ func validateNewToken(tx *txn, o *state.Organization, t *command.NewToken, earli
 	return nil
 }
 
-// checkAuthorizationUnused checks what the tokens are given for.
+// checkAuthorizationUnused checks that the authorization being exchanged for the tokens, if any, has not been used and
+// has not expired.
 func checkAuthorizationUnused(tx *txn, p *command.CreateToken) *directory.Error {
 	switch {
 	case p.Consume == directory.Hash{}:
@@ -132,7 +134,8 @@ func touchTokens(tx *txn, p *command.TouchTokens) (command.Result, *directory.Er
 	return command.Result{Changed: changed}, nil
 }
 
-// touchToken notes one use and reports whether it was news. A service's clock may be ahead of the ledger's, a use may not.
+// touchToken records a use of a token and reports whether it is newer than the last recorded use. The time is capped at
+// the ledger's, because the service's clock may be ahead.
 func touchToken(tx *txn, use *command.TokenUse) bool {
 	o, ok := tx.state.Organization(use.Organization)
 	if !ok {
@@ -148,7 +151,7 @@ func touchToken(tx *txn, use *command.TokenUse) bool {
 	}
 	next := *token
 	next.LastUsed = at
-	next.LastIP = strings.Clone(use.IP) // its command carries the uses of many
+	next.LastIP = strings.Clone(use.IP) // avoid keeping the buffer of the whole batch alive
 	state.Tokens.Put(o, &next)
 	return true
 }

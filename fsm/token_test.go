@@ -8,12 +8,12 @@ import (
 	"domicile/fsm/directory"
 )
 
-// bearerTokenCommand makes a bearer token with this number's hash.
+// bearerTokenCommand returns a command that creates a bearer token whose hash is derived from n.
 func bearerTokenCommand(id directory.TokenID, n int) *command.CreateToken {
 	return &command.CreateToken{Tokens: []command.NewToken{{ID: id, Hash: testHash(n), Name: "n", Hint: "h"}}}
 }
 
-// tokenPairCommand makes an access token and its refresh token, of client "client".
+// tokenPairCommand returns a command that creates an access token and a refresh token for the client "client".
 func tokenPairCommand(n int) *command.CreateToken {
 	id := func(prefix string) directory.TokenID { return directory.TokenID(fmt.Sprintf("%s-%d", prefix, n)) }
 	return &command.CreateToken{Tokens: []command.NewToken{
@@ -22,7 +22,7 @@ func tokenPairCommand(n int) *command.CreateToken {
 	}}
 }
 
-// newSCIMClientLedger makes acme with an OAuth client.
+// newSCIMClientLedger returns a ledger in which acme has an OAuth client.
 func newSCIMClientLedger(t *testing.T) *ledger {
 	l := newLedger(t).withAcme(0)
 	l.do("acme", &command.CreateSCIMClient{ID: "client", Name: "Okta", SecretHash: testHash(9)})
@@ -36,7 +36,7 @@ func (l *ledger) tokens(kind directory.TokenKind, client directory.SCIMClientID)
 	return ids
 }
 
-// check reports whether the ledger still agrees with itself.
+// check fails the test if the ledger's state is inconsistent.
 func (l *ledger) check() {
 	l.Helper()
 	if err := l.fsm.View().Check(); err != nil {
@@ -93,7 +93,8 @@ func TestCreateToken_rejectsInvalidCombinations(t *testing.T) {
 	}
 }
 
-// What tokens are given for is used once, whatever used it, and only by success.
+// An authorization code can be consumed only once, whether by a token or by a sign-in. A rejected command does not
+// consume it.
 func TestCreateToken_consumesCodeOnce(t *testing.T) {
 	l := newSCIMClientLedger(t)
 	l.do("acme", createUserCommand(0))
@@ -110,7 +111,7 @@ func TestCreateToken_consumesCodeOnce(t *testing.T) {
 	l.mustReject("acme", late, directory.KindUnauthenticated)
 	l.do("acme", code(1, testHash(1)))
 	l.mustReject("acme", code(2, testHash(1)), directory.KindReplayed)
-	replayedSignIn := l.signInCommand(0, 1) // its sign-in transaction is the same number
+	replayedSignIn := l.signInCommand(0, 1) // its sign-in transaction has the same hash as the code
 	l.mustReject("acme", replayedSignIn, directory.KindReplayed)
 	l.do("acme", l.signInCommand(0, 2))
 	l.mustReject("acme", code(2, testHash(2)), directory.KindReplayed)
@@ -144,7 +145,8 @@ func TestCreateToken_enforcesLimits(t *testing.T) {
 	l.check()
 }
 
-// An organization with one rotating token has one after any number of them, and room for it even at the bound.
+// With SingleToken set, each new bearer token replaces all earlier ones, even if the organization is at its token
+// limit.
 func TestCreateToken_singleTokenReplacesOthers(t *testing.T) {
 	l := newSCIMClientLedger(t)
 	for n := range directory.MaxTokens {
@@ -168,7 +170,7 @@ func TestCreateToken_singleTokenReplacesOthers(t *testing.T) {
 	l.check()
 }
 
-// An expired token is found nowhere after the next entry, a bounded number of them per entry.
+// Expired tokens are removed from all indexes by the following entries, a limited number per entry.
 func TestTokens_sweep(t *testing.T) {
 	l := newLedger(t).withAcme(0)
 	l.do("acme", bearerTokenCommand("forever", 9000))
@@ -243,7 +245,7 @@ func TestTouchTokens(t *testing.T) {
 		t.Errorf("result %+v", first)
 	}
 	want("acme", l.now-5, "192.0.2.1")
-	want("other", l.now, "192.0.2.2") // a clock ahead of the ledger's
+	want("other", l.now, "192.0.2.2") // a future time is clamped to the ledger's time
 	older := touch(command.TokenUse{Organization: "acme", ID: "a", At: l.now - 6, IP: "192.0.2.9"})
 	if older.Changed {
 		t.Error("an older use is news")
@@ -261,7 +263,7 @@ func TestTouchTokens(t *testing.T) {
 	l.check()
 }
 
-// The most uses of one command, each at its longest, fit into an entry.
+// A command with the maximum number of uses, each of maximum length, fits in one entry.
 func TestTouchTokens_largestCommandFitsInEntry(t *testing.T) {
 	use := command.TokenUse{
 		Organization: "2819c223-7f76-453a-919d-413861904646", ID: "2819c223-7f76-453a-919d-413861904646", At: testEpoch,
@@ -277,7 +279,7 @@ func TestTouchTokens_largestCommandFitsInEntry(t *testing.T) {
 	}
 }
 
-// A view that was published keeps what it held while tokens come and go.
+// A published view does not change when tokens are later used or revoked.
 func TestTokens_publishedViewIsImmutable(t *testing.T) {
 	l := newSCIMClientLedger(t)
 	l.do("acme", tokenPairCommand(1))

@@ -11,7 +11,7 @@ import (
 	"domicile/fsm/command"
 )
 
-// history is what one FSM made of a random log, entry by entry.
+// history holds a random log, with the results and the digest that one FSM produced for each entry.
 type history struct {
 	entries [][]byte
 	digests [][32]byte
@@ -24,7 +24,7 @@ func recordHistory(t *testing.T, seed uint64, length int) history {
 	f, w := newFSM(t), newGenerator(seed)
 	w.favorConnections = seed >= 5 && seed < 8
 	for i := range length {
-		if seed >= 8 && i == length/5 { // what was there before is handed over
+		if seed >= 8 && i == length/5 { // raise the level midway, so that existing data is migrated
 			w.level = []uint64{command.FourthLevel, command.FifthLevel, command.MaxLevel}[seed%3]
 		}
 		data, _ := w.entry(f.View())
@@ -38,8 +38,8 @@ func recordHistory(t *testing.T, seed uint64, length int) history {
 	return h
 }
 
-// The same log gives the same results and digests, one entry at a time or in batches of any size, with or without
-// snapshots and restores in between.
+// The same log produces the same results and digests, whether it is applied one entry at a time or in batches of any
+// size, and with or without snapshots and restores in between.
 func TestTwins(t *testing.T) {
 	for seed := range uint64(12) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
@@ -51,8 +51,8 @@ func TestTwins(t *testing.T) {
 	}
 }
 
-// replay applies the history to a new FSM in batches of up to batch entries and restores about every restores-th batch into
-// yet another FSM.
+// replay applies the history to a new FSM in batches of up to batch entries. If restores is positive, it switches to an
+// FSM restored from a snapshot about once in that many batches.
 func (h history) replay(t *testing.T, batch, restores int, seed uint64) {
 	r := rand.New(rand.NewPCG(seed, 2))
 	f := newFSM(t)
@@ -92,7 +92,7 @@ func cloneViaSnapshot(t testing.TB, f *FSM) *FSM {
 	return next
 }
 
-// memorySink is a snapshot sink in memory.
+// memorySink is an in-memory raft.SnapshotSink.
 type memorySink struct {
 	bytes.Buffer
 	closed, canceled bool

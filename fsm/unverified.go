@@ -7,8 +7,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// isEmailUnverified reports whether a changed user's primary address is unverified. The mark belongs to the imported address, so it also
-// returns when that address does, as in a restore.
+// isEmailUnverified reports whether address, the primary email address of an updated user, is unverified. The flag
+// belongs to the imported address, so it is set again if the user returns to that address, as in a restore.
 func isEmailUnverified(o *state.Organization, old *directory.User, address string) bool {
 	if address == old.Email() {
 		return old.EmailUnverified
@@ -17,7 +17,7 @@ func isEmailUnverified(o *state.Organization, old *directory.User, address strin
 	return ok && address != "" && imported.UnverifiedEmail == address
 }
 
-// clearUnverifiedEmail removes the record of a user's unverified address.
+// clearUnverifiedEmail removes the unverified email address from a user's import record.
 func clearUnverifiedEmail(o *state.Organization, id directory.ResourceID) {
 	if imported, ok := o.Imported(id); ok && imported.UnverifiedEmail != "" {
 		next := *imported
@@ -26,7 +26,8 @@ func clearUnverifiedEmail(o *state.Organization, id directory.ResourceID) {
 	}
 }
 
-// markLinksVerified is for a source that has verified the address after all: the accounts that came with it are the person's own.
+// markLinksVerified is called when the import source reports that the email address has been verified after all. The
+// accounts that were linked through that address are then known to belong to the user.
 func markLinksVerified(o *state.Organization, id directory.ResourceID) {
 	clearUnverifiedEmail(o, id)
 	for _, link := range slices.Collect(o.LinksOf(id)) {
@@ -38,8 +39,8 @@ func markLinksVerified(o *state.Organization, id directory.ResourceID) {
 	}
 }
 
-// dropUnverifiedLinks is for a user whom the real holder of the address takes over. The accounts that came with the unverified address may
-// be a stranger's, so their links and sessions end.
+// dropUnverifiedLinks is called when the real holder of the email address takes over the user. The accounts that were
+// linked through the unverified address may belong to someone else, so their links and sessions are deleted.
 func (tx *txn) dropUnverifiedLinks(o *state.Organization, user *directory.User) {
 	clearUnverifiedEmail(o, user.ID)
 	for _, link := range slices.Collect(o.LinksOf(user.ID)) {
@@ -50,7 +51,8 @@ func (tx *txn) dropUnverifiedLinks(o *state.Organization, user *directory.User) 
 	}
 }
 
-// verifyEmailOnLocalSignIn returns the user after a local sign-in, which only the holder of the mailbox can have set up.
+// verifyEmailOnLocalSignIn marks the user's email address as verified and returns the updated user. A local sign-in
+// proves the address, because only the holder of the mailbox can have set it up.
 func (tx *txn) verifyEmailOnLocalSignIn(o *state.Organization, user *directory.User) *directory.User {
 	if !user.EmailUnverified {
 		return user

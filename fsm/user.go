@@ -60,7 +60,8 @@ func createUser(tx *txn, o *state.Organization, p *command.CreateUser) (command.
 	return tx.changedResult(tx.now), nil
 }
 
-// auditUserCreated leaves out whom the identity provider makes.
+// auditUserCreated records a new user in the audit log. Users that the identity provider creates are recorded only if
+// they replace existing users.
 func (tx *txn) auditUserCreated(user *directory.User, replaced []*directory.User) {
 	var ids []string
 	for _, old := range replaced {
@@ -143,7 +144,7 @@ func moveUser(tx *txn, o *state.Organization, p *command.MoveUser) (command.Resu
 	next.EmailUnverified = isEmailUnverified(o, old, next.Email())
 	o.PutUser(old, next)
 	tx.releaseFormerNames(o, old)
-	tx.state.DeleteSessionsOf(o, old.Number, nil) // the address before may be a stranger's
+	tx.state.DeleteSessionsOf(o, old.Number, nil) // the previous address may belong to someone else
 	if invitation, pending := o.Invitation(p.ID); pending {
 		resent := *invitation
 		resent.Sent = tx.now
@@ -159,8 +160,9 @@ func moveUser(tx *txn, o *state.Organization, p *command.MoveUser) (command.Resu
 	return tx.changedResult(old.Created), nil
 }
 
-// validateEmailChange refuses an address that is somebody else's, and one by which a person would come back whom the identity provider ended: an owner
-// has to invite them.
+// validateEmailChange checks that a user's email address can be changed. It rejects an address that is already in use.
+// It also rejects the address of a user whom the identity provider recently deactivated or deleted, because only an
+// owner's invitation may let that person back in.
 func (tx *txn) validateEmailChange(o *state.Organization, user *directory.User, f *command.UserFields) *directory.Error {
 	if user.Source == directory.SourceRoot || !user.Active {
 		return directory.Errorf(directory.KindConflict, "", "the address of the root user, and of people who are deactivated, cannot be changed here")
@@ -208,7 +210,7 @@ func deleteUser(tx *txn, o *state.Organization, p *command.DeleteUser) (command.
 	return tx.changedResult(user.Created), nil
 }
 
-// removeUser deletes a user, who may be restored unless all is erased.
+// removeUser deletes a user. The user can be restored later unless erase is true.
 func (tx *txn) removeUser(o *state.Organization, user *directory.User, erase bool) {
 	groups := slices.Collect(o.GroupsOf(user.Number))
 	touchGroupsOf(tx, o, user.Number)
@@ -221,7 +223,8 @@ func (tx *txn) removeUser(o *state.Organization, user *directory.User, erase boo
 	}
 }
 
-// touchGroupsOf gives every group that holds a member a new version, because it loses that member, or shows it to others.
+// touchGroupsOf gives a new version to every group that contains member. Callers use it when the member leaves those
+// groups or when its visibility in them changes.
 func touchGroupsOf(tx *txn, o *state.Organization, member directory.Number) {
 	for _, number := range slices.Collect(o.GroupsOf(member)) {
 		if group, ok := o.GroupByNumber(number); ok {

@@ -8,12 +8,12 @@ import (
 	"domicile/fsm/directory"
 )
 
-// moveUserCommand gives somebody another address.
+// moveUserCommand returns a command that changes a user's email address.
 func moveUserCommand(id directory.ResourceID, address string) *command.MoveUser {
 	return &command.MoveUser{ID: id, UserFields: createUserWithEmail(id, 0, address).UserFields}
 }
 
-// newMoveUserLedger is inviting at the fifth level, with ada, who was invited.
+// newMoveUserLedger is like newInvitationLedger, but raises the ledger to level 5 and invites the user ada.
 func newMoveUserLedger(t *testing.T) *ledger {
 	l := newInvitationLedger(t)
 	l.do("", &command.RaiseLevel{Level: command.FifthLevel})
@@ -21,7 +21,7 @@ func newMoveUserLedger(t *testing.T) *ledger {
 	return l
 }
 
-// An open invitation goes to the new address, with what it gives, and its link is the only one that works.
+// An open invitation and its grants move to the new address. Only enrollment links for the new address work.
 func TestMoveUser_movesOpenInvitation(t *testing.T) {
 	l := newMoveUserLedger(t)
 	link := func(address string, n int) *command.PutSetupLink {
@@ -46,7 +46,7 @@ func TestMoveUser_movesOpenInvitation(t *testing.T) {
 	}
 }
 
-// The holder of the old address keeps nothing of the account: no session, no passkey.
+// The old address loses all access to the account, including its sessions and passkeys.
 func TestMoveUser_revokesAccessOfOldAddress(t *testing.T) {
 	l := newMoveUserLedger(t)
 	l.do("acme", &command.PutPasskey{Email: "ada@acme.example", Handle: "handle", Passkey: directory.Passkey{ID: "key", PublicKey: "public"}})

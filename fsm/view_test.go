@@ -8,8 +8,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// Readers walk published views while the writer writes: run with -race. A view's snapshot, taken while the writer is far
-// ahead, is the one taken at once.
+// Readers traverse published views while the writer applies entries, so run this test with -race. A view's digest must
+// stay the same however far the writer has advanced.
 func TestView_immutable(t *testing.T) {
 	type published struct {
 		view   *state.View
@@ -47,7 +47,7 @@ func TestView_immutable(t *testing.T) {
 	}
 }
 
-// walkView reads everything that a view offers and returns how much it saw.
+// walkView iterates over the main indexes of a view and returns the number of records that it visited.
 func walkView(v *state.View) int {
 	seen := 0
 	for o := range v.Organizations() {
@@ -71,7 +71,7 @@ func walkView(v *state.View) int {
 	return seen
 }
 
-// A snapshot that raft persists later is of the moment when it was asked for.
+// A snapshot contains the state at the time of the Snapshot call, even if Raft persists it later.
 func TestSnapshot_excludesLaterWrites(t *testing.T) {
 	l := newLedger(t).withAcme(5)
 	want := snapshotOf(t, l.fsm)

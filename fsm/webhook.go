@@ -31,9 +31,9 @@ func putWebhook(tx *txn, p *command.PutWebhook) (command.Result, *directory.Erro
 		return command.Result{}, directory.Errorf(directory.KindStale, "", "the resource is at version %d, not %d", old.Version, p.ExpectVersion)
 	case exists:
 		next.Actor, next.Created, next.WebhookProgress = old.Actor, old.Created, old.WebhookProgress
-		next.Resume = 0 // try at once, so that the caller sees whether the change works
+		next.Resume = 0 // retry immediately, so that the caller sees whether the change works
 		if old.Gone != 0 && !next.Paused {
-			// The event that its receiver did not want has its whole time again, and people hear of new trouble.
+			// Give the rejected event a full retry period again, and send a new alert if it keeps failing.
 			next.Gone, next.Failing, next.Notified = 0, 0, false
 		}
 	case len(slices.Collect(tx.state.WebhooksOf(next.Organization))) >= directory.MaxWebhooks:
@@ -61,14 +61,15 @@ func deleteWebhook(tx *txn, p *command.DeleteWebhook) (command.Result, *director
 	return tx.changedResult(webhook.Created), nil
 }
 
-// ackWebhook notes a webhook's progress. It mails once if the same event is refused for a long time, or if the receiver is gone and it pauses.
+// ackWebhook records a webhook's delivery progress. It sends one alert email if the same event keeps failing for a long
+// time, or if the receiver reports that it no longer exists, which also pauses the webhook.
 func ackWebhook(tx *txn, p *command.AckWebhook) (command.Result, *directory.Error) {
 	old, ok := tx.state.Webhook(tx.organizationID, p.ID)
 	if !ok || old.Cursor != p.Before {
 		return command.Result{}, nil
 	}
 	if move := tx.state.Move(tx.organizationID); move.State == directory.MoveLeft && p.Cursor == move.Event().EventPosition {
-		state.Webhooks.Delete(tx.state, old) // it stayed for this event
+		state.Webhooks.Delete(tx.state, old) // the webhook was kept only to deliver this event
 		return tx.changedResult(old.Created), nil
 	}
 	next := *old

@@ -17,7 +17,8 @@ import (
 
 const pathAccount = "/account"
 
-// accountRoutes are the page where people see to their own sessions and telephone number; keys have theirs.
+// accountRoutes returns the routes of the account page, where users manage their own sessions and phone number.
+// Passkeys have a separate page.
 func (a *server) accountRoutes() []route {
 	throttle := func(next handler) handler { return a.withThrottle(limit.Code, next) }
 	return []route{
@@ -26,7 +27,7 @@ func (a *server) accountRoutes() []route {
 	}
 }
 
-// getAccount answers GET /account.
+// getAccount handles GET /account.
 func (a *server) getAccount(c *gin.Context) error {
 	principal, err := a.currentUser(c)
 	switch directory.KindOf(err) {
@@ -40,7 +41,8 @@ func (a *server) getAccount(c *gin.Context) error {
 	}
 }
 
-// renderAccount shows what belongs to the person; sent says that a code is on its way to the telephone.
+// renderAccount renders the user's account page. codeSent indicates that a confirmation code was just sent to the
+// user's phone.
 func (a *server) renderAccount(c *gin.Context, principal oidc.Principal, status int, notice string, codeSent bool) error {
 	sessions, err := a.SignIn.Sessions(c.Request.Context(), principal)
 	if err != nil {
@@ -67,7 +69,7 @@ func (a *server) renderAccount(c *gin.Context, principal oidc.Principal, status 
 	return a.render(c, status, page)
 }
 
-// postAccount answers POST /account: what the pressed button says.
+// postAccount handles POST /account. The form field "do" selects the action.
 func (a *server) postAccount(c *gin.Context) error {
 	formValue, handled, err := a.parseForm(c)
 	if handled {

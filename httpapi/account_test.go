@@ -9,7 +9,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-// TestBreakGlass_showsWhoSignedIn: it is the person whose address broke the glass, not the root user.
+// A break-glass session shows the holder of the break-glass address, not the root user.
 func TestBreakGlass_showsWhoSignedIn(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")
@@ -31,7 +31,7 @@ func TestBreakGlass_showsWhoSignedIn(t *testing.T) {
 	checkIdentity("Helen Help", "help@acme.example")
 }
 
-// A break-glass session begins at the page that brings single sign-on back.
+// A break-glass session starts on the page for repairing single sign-on.
 func TestBreakGlass_canReplaceClientSecret(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")
@@ -50,7 +50,7 @@ func TestBreakGlass_canReplaceClientSecret(t *testing.T) {
 	}
 }
 
-// People end their sessions and change their telephone number on a page of their own.
+// Users can end their sessions and change their phone number on the account page.
 func TestAccount_managesSessionsAndPhoneNumber(t *testing.T) {
 	s := newPhoneEnv(t, directory.PhonePolicy{MayChange: true})
 	b, otherBrowser := s.testEnv.browser(), s.testEnv.browser()

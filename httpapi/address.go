@@ -6,11 +6,12 @@ import (
 	"strings"
 )
 
-// defaultClientHeader is the header in which trusted proxies name the client, where the configuration names no other.
+// defaultClientHeader is the header in which trusted proxies send the client's IP address, unless another header is
+// configured.
 const defaultClientHeader = "X-Forwarded-For"
 
-// normalizeClientHeader writes the addresses of a header as all read them: in one line, which proxies may have added theirs to, and without the ports
-// that some of them add.
+// normalizeClientHeader rewrites the named header as a single comma-separated list of IP addresses. Some proxies add a
+// header line instead of appending to the existing one, and some include a port, which is removed.
 func normalizeClientHeader(header http.Header, name string) {
 	lines := header[name]
 	if len(lines) == 0 {

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// What trusted proxies say of a client's address is read in each spelling that they have, and nothing else is believed: who asks too often is
-// told apart from all others, and nobody gets out of that by a header of their own.
+// The client address is recognized in every format that trusted proxies use, and other headers are ignored. Rate
+// limiting one client does not affect others, and a client cannot evade the limit by sending its own header.
 func TestClientAddress_comesOnlyFromConfiguredHeader(t *testing.T) {
 	o := newRateLimitedEnv(t)
 	newSender := func(header string) func(headers ...string) int {
@@ -28,7 +28,7 @@ func TestClientAddress_comesOnlyFromConfiguredHeader(t *testing.T) {
 	const forwarded = "X-Forwarded-For"
 	for name, c := range map[string]struct {
 		header      string
-		same, other []string // as the client who asked too often, and as somebody else
+		same, other []string // headers of the rate-limited client and of another client
 	}{
 		"v4 with a port":      {"", []string{forwarded, "203.0.113.7:51234"}, []string{forwarded, "203.0.113.8:51234"}},
 		"v6 with a port":      {"", []string{forwarded, "[2001:db8::1]:443"}, []string{forwarded, "[2001:db8:77::1]:443"}},

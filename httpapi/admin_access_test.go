@@ -8,7 +8,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// A preview that is out of date is refused with the present one, whose digest goes with the next try.
+// A request with an outdated preview digest is rejected. The error includes the current preview, whose digest can be
+// used to retry.
 func TestPutAccess_rejectsOutdatedPreview(t *testing.T) {
 	o := newAdminEnv(t)
 	path := o.createOrganization("acme")

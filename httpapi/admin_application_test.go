@@ -11,7 +11,7 @@ const applicationsPath = "/api/v1/applications"
 
 const newApplication = `{"name":"Billing","redirect_uris":["https://billing.example/callback"]}`
 
-// An application is made with a secret that is shown once, changed, and deleted.
+// An application can be created, updated and deleted. Its secret is returned only on creation.
 func TestApplications_createUpdateDelete(t *testing.T) {
 	o := newAdminEnv(t)
 	body := `{"name":" Billing ","redirect_uris":["https://billing.example/callback","http://localhost:9000/"],` +
@@ -58,7 +58,7 @@ func TestApplications_createUpdateDelete(t *testing.T) {
 	}
 }
 
-// A secret is rotated in two steps; a public application has none.
+// A secret is rotated in two steps. A public application has no secret to rotate.
 func TestApplications_rotatesSecretInTwoSteps(t *testing.T) {
 	o := newAdminEnv(t)
 	created := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: applicationsPath, body: newApplication})
@@ -69,7 +69,7 @@ func TestApplications_rotatesSecretInTwoSteps(t *testing.T) {
 		t.Errorf("rotated %v", rotated)
 	}
 	o.wantProblem(rotate, http.StatusConflict, "")
-	for range 2 { // a second time changes nothing
+	for range 2 { // finishing is idempotent
 		if done := o.mustDo(http.StatusOK, finish); done["rotating"] != false || done["client_secret"] != nil {
 			t.Errorf("finished %v", done)
 		}
@@ -83,7 +83,7 @@ func TestApplications_rotatesSecretInTwoSteps(t *testing.T) {
 	o.wantProblem(adminRequest{method: "POST", path: applicationsPath + "/" + public["id"].(string) + "/rotate-secret"}, http.StatusConflict, "")
 }
 
-// What cannot be meant is refused with the member at fault; outsiders and owners are refused altogether.
+// Invalid input is rejected with an error that names the field. Requests without a valid token are rejected with 401.
 func TestApplications_rejectsInvalidRequests(t *testing.T) {
 	o := newAdminEnv(t)
 	with := func(field string) string { return strings.Replace(newApplication, "{", "{"+field+",", 1) }
@@ -125,7 +125,7 @@ func TestApplications_rejectsInvalidRequests(t *testing.T) {
 	}
 	o.t = t
 	path := applicationsPath + "/" + created["id"].(string)
-	o.wantProblem(adminRequest{method: "PUT", path: path, body: with(`"public":true`)}, http.StatusBadRequest, "public") // it never changes
+	o.wantProblem(adminRequest{method: "PUT", path: path, body: with(`"public":true`)}, http.StatusBadRequest, "public") // the field is immutable
 	o.wantProblem(adminRequest{method: "POST", path: path + "/rotate-secret", body: `{"client_secret":"mine"}`}, http.StatusBadRequest, "")
 	for _, token := range []string{"-", "Bearer wrong", "Basic eDp5"} {
 		for _, a := range []adminRequest{
@@ -139,7 +139,7 @@ func TestApplications_rejectsInvalidRequests(t *testing.T) {
 	}
 }
 
-// Changes at the same time do not lose each other, and a rotation happens once.
+// Of several concurrent requests to rotate a secret, exactly one succeeds.
 func TestApplications_concurrentRotationSucceedsOnce(t *testing.T) {
 	o := newAdminEnv(t)
 	created := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: applicationsPath, body: newApplication})

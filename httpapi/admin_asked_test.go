@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// TestAPI_rejectsUnknownQueryParameters asks every operation of the API something that it does not know.
+// Every API operation must reject a query parameter that it does not define.
 func TestAPI_rejectsUnknownQueryParameters(t *testing.T) {
 	o := newAdminEnv(t)
 	org := o.createOrganization("acme")
@@ -56,5 +56,5 @@ func TestAPI_rejectsUnknownQueryParameters(t *testing.T) {
 	if also, _ := both["also"].([]any); len(also) != 1 {
 		t.Errorf("two unknown ones are told as %v", both)
 	}
-	o.wantProblem(adminRequest{method: "GET", path: org + "/users?limit=5", token: "-"}, http.StatusUnauthorized, "") // who asks is known first
+	o.wantProblem(adminRequest{method: "GET", path: org + "/users?limit=5", token: "-"}, http.StatusUnauthorized, "") // authentication comes before the query check
 }

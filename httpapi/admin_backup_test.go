@@ -20,7 +20,7 @@ import (
 	"domicile/internal/api"
 )
 
-// enableBackups gives the region a backup location, and returns its directory.
+// enableBackups configures a backup location for the region and returns its directory.
 func (o *adminEnv) enableBackups() string {
 	dir := o.t.TempDir()
 	o.parts.Backups = &backup.Store{
@@ -32,7 +32,7 @@ func (o *adminEnv) enableBackups() string {
 
 var createBackupRequest = adminRequest{method: "POST", path: "/api/v1/backups"}
 
-// parseBackupName returns the name in the last line of a response.
+// parseBackupName returns the name of the backup from the last line of a response.
 func parseBackupName(t *testing.T, got reply) string {
 	t.Helper()
 	lines := strings.Split(strings.TrimSpace(got.body), "\n")
@@ -113,7 +113,7 @@ func TestCreateBackup_reportsErrors(t *testing.T) {
 	}
 }
 
-// clusterWithWarnings is a crew whose nodes have warnings.
+// clusterWithWarnings is a fake cluster whose nodes report backup warnings.
 type clusterWithWarnings struct {
 	*admintest.FakeCluster
 	codes map[string][]string

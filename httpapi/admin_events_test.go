@@ -16,7 +16,7 @@ import (
 	"domicile/internal/api"
 )
 
-// world of events: an organization with a group and two people in it.
+// newEventsFixture creates an organization with one group that has two users.
 func newEventsFixture(t *testing.T) (o *adminEnv, path string, organization directory.OrganizationID) {
 	o = newAdminEnv(t)
 	path = o.createOrganization("acme")
@@ -42,7 +42,7 @@ func (o *adminEnv) listEvents(path string) (page api.Events) {
 	return page
 }
 
-// formatEvents writes events as a table that people read.
+// formatEvents formats events as text, one per line.
 func formatEvents(events []api.Event) string {
 	var lines []string
 	for _, e := range events {
@@ -76,7 +76,7 @@ group.member.added Sales alan
 team.member.added Sales ada member
 team.member.added Sales alan member`
 
-// Events come in their order, in pages of any size, each once; the last page leads to what comes next.
+// With any page size, each event is returned once and in order. The cursor of the last page leads to later events.
 func TestEvents_paginatesInOrder(t *testing.T) {
 	o, path, organization := newEventsFixture(t)
 	for _, size := range []string{"1", "2", "3", "1000"} {
@@ -104,7 +104,7 @@ func TestEvents_paginatesInOrder(t *testing.T) {
 	}
 }
 
-// What a feed is not asked, and whom it does not answer.
+// The feed rejects invalid parameters and unauthorized callers.
 func TestEvents_rejectsInvalidRequests(t *testing.T) {
 	o, path, _ := newEventsFixture(t)
 	for query, field := range map[string]string{
@@ -113,7 +113,7 @@ func TestEvents_rejectsInvalidRequests(t *testing.T) {
 	} {
 		o.wantProblem(adminRequest{method: "GET", path: path + "/events" + query}, http.StatusBadRequest, field)
 	}
-	for _, cursor := range []string{"99999999.0.k", "2.0.1", "1.0.0"} { // of another region, or from before a restoration
+	for _, cursor := range []string{"99999999.0.k", "2.0.1", "1.0.0"} { // cursors from another region, or from before a restore
 		o.wantProblem(adminRequest{method: "GET", path: path + "/events?after=" + cursor}, http.StatusGone, "after")
 		o.wantProblem(adminRequest{method: "GET", path: "/api/v1/events?after=" + cursor}, http.StatusGone, "after")
 	}
@@ -129,7 +129,7 @@ func TestEvents_rejectsInvalidRequests(t *testing.T) {
 	o.wantProblem(adminRequest{method: "GET", path: path + "/events", token: "Bearer " + created["key"].(string)}, http.StatusForbidden, "")
 }
 
-// A snapshot is the events that would make what is there, and leads to the feed.
+// A snapshot consists of events that recreate the current state, and ends with a cursor into the feed.
 func TestEvents_snapshotContinuesIntoFeed(t *testing.T) {
 	o, path, organization := newEventsFixture(t)
 	o.ledger.MustApply(organization, &command.DeleteUser{ID: "alan"})
@@ -160,11 +160,11 @@ func TestEvents_snapshotContinuesIntoFeed(t *testing.T) {
 	}
 }
 
-// Somebody who waits is answered when something happens; a stream goes on with it, and one that was broken off continues.
+// A long poll returns as soon as an event occurs. A stream resumes from Last-Event-ID and delivers new events.
 func TestEvents_longPollAndStreamDeliverNewEvents(t *testing.T) {
 	o, path, organization := newEventsFixture(t)
 	o.server = httptest.NewUnstartedServer(o.nodes[0])
-	o.server.Config.ReadTimeout = 100 * time.Millisecond // who waits was read long ago
+	o.server.Config.ReadTimeout = 100 * time.Millisecond // a long poll must outlast the read timeout
 	o.server.Start()
 	t.Cleanup(o.server.Close)
 	end := o.listEvents(path + "/events").Next
@@ -209,7 +209,8 @@ func TestEvents_longPollAndStreamDeliverNewEvents(t *testing.T) {
 	await("event: user.deleted")
 }
 
-// A stream tells from where to go on before anything happens, and a key that is revoked hears nothing more.
+// A stream sends its position before the first event. After an API key is revoked, its open stream and long poll
+// receive no more events.
 func TestEvents_stopWhenAPIKeyIsRevoked(t *testing.T) {
 	o, path, organization := newEventsFixture(t)
 	key := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: path + "/keys", body: `{"name":"mirror","rights":["events:read"]}`})

@@ -55,7 +55,7 @@ func TestLookUpDomain(t *testing.T) {
 	want("acme.example", api.DomainLookup{Name: "acme.example", MovedTo: "https://eu.example.com"})
 }
 
-// Only a key for all of the region learns who its customers are.
+// Only an API key for the whole region may look up domains, because the result reveals who the customers are.
 func TestLookUpDomain_requiresRegionWideAPIKey(t *testing.T) {
 	t.Parallel()
 	o := newAdminEnv(t)

@@ -8,10 +8,10 @@ import (
 	"time"
 )
 
-// provisionedOrg is an organization with people of its identity provider's.
+// provisionedOrg is an organization whose users were provisioned through SCIM.
 type provisionedOrg struct {
 	*scimOrg
-	users []string // ids
+	users []string // user IDs
 }
 
 func newProvisionedOrg(t *testing.T, userCount int) *provisionedOrg {
@@ -43,7 +43,7 @@ func (s *provisionedOrg) createGroup(name string, userIDs []string) string {
 	return s.mustSCIM(http.StatusCreated, "POST", "/Groups", groupDocument(name, userIDs))["id"].(string)
 }
 
-// applyMappings puts rules in force, as somebody who looked at their preview.
+// applyMappings previews the group mappings and then applies them.
 func (s *provisionedOrg) applyMappings(rules string) {
 	s.t.Helper()
 	preview := s.mustDo(http.StatusOK, adminRequest{method: "POST", path: s.path + "/access/preview", body: rules})["preview"].(string)
@@ -60,7 +60,7 @@ func (s *provisionedOrg) listLosses() []any {
 	return s.mustDo(http.StatusOK, adminRequest{method: "GET", path: s.path + "/losses"})["losses"].([]any)
 }
 
-// latestLoss returns the path of the newest loss, and what each person lost in it.
+// latestLoss returns the path of the most recent loss, and the items that each user lost in it.
 func (s *provisionedOrg) latestLoss() (path string, byUser map[string][]map[string]any) {
 	s.t.Helper()
 	path, byUser = s.path+"/losses/"+s.listLosses()[0].(map[string]any)["id"].(string), make(map[string][]map[string]any)
@@ -73,7 +73,7 @@ func (s *provisionedOrg) latestLoss() (path string, byUser map[string][]map[stri
 	return path, byUser
 }
 
-// A group is renamed, and the filter does not fit it any more: a loss like every other.
+// Renaming a group so that it no longer matches the filter is recorded as a loss.
 func TestLosses_recordsGroupRenamedOutOfFilter(t *testing.T) {
 	s := newProvisionedOrg(t, 20)
 	group := s.createGroup("site-a", s.users)
@@ -108,7 +108,7 @@ func TestLosses_recordsGroupRenamedOutOfFilter(t *testing.T) {
 	if teams := s.userAccess(3)["teams"].([]any); len(teams) != 1 || teams[0].(map[string]any)["name"] != "site-a" || len(s.userAccess(5)["teams"].([]any)) != 0 {
 		t.Errorf("a part was restored, and there is %v", teams)
 	}
-	s.applyMappings(`{"auto":{"filter":["site-*","standort*"]}}`) // the group gives it again: what was given back has done its work
+	s.applyMappings(`{"auto":{"filter":["site-*","standort*"]}}`) // the group grants the team again, so the restored memberships are no longer needed
 	if loss := s.listLosses()[0].(map[string]any); loss["restored"] != 0.0 {
 		t.Errorf("%v places stand beside those of the group", loss["restored"])
 	}
@@ -118,7 +118,7 @@ func TestLosses_recordsGroupRenamedOutOfFilter(t *testing.T) {
 	}
 }
 
-// Another filter and a rule that goes are losses of whoever changed the rules.
+// Changing the filter or removing a mapping is recorded as a loss, and attributed to the caller who made the change.
 func TestLosses_recordsChangedMappings(t *testing.T) {
 	s := newProvisionedOrg(t, 3)
 	s.createGroup("site-a", s.users[:2])
@@ -145,7 +145,8 @@ func TestLosses_recordsChangedMappings(t *testing.T) {
 	}
 }
 
-// The provider deletes a group and makes it again without its externalId: the rule knows the name, and is taken over in one step.
+// The identity provider deletes a group and recreates it without an externalId. The mapping remembers the group's name,
+// so a single request can switch it to the new group.
 func TestMappings_switchToRecreatedGroup(t *testing.T) {
 	s := newProvisionedOrg(t, 2)
 	old := s.createGroup("IT", s.users)
@@ -176,7 +177,8 @@ func TestMappings_switchToRecreatedGroup(t *testing.T) {
 	}
 }
 
-// One is taken out on purpose, and 13 by accident: the 13 come back.
+// One user is removed from a group on purpose, and later 13 more by accident. Restoring by time brings back only those
+// 13.
 func TestLosses_restoresOnlySinceGivenTime(t *testing.T) {
 	s := newProvisionedOrg(t, 14)
 	group := s.createGroup("Staff", s.users)
@@ -199,7 +201,7 @@ func TestLosses_restoresOnlySinceGivenTime(t *testing.T) {
 	}
 }
 
-// The page of a loss says what happened, and gives one step of it back, or some people.
+// The console page of a loss explains what happened, and can restore a single step or selected users.
 func TestConsole_explainsAndRestoresLoss(t *testing.T) {
 	s := newProvisionedOrg(t, 4)
 	staff, site := s.createGroup("Staff", s.users), s.createGroup("Site", s.users)
@@ -247,7 +249,8 @@ func TestConsole_explainsAndRestoresLoss(t *testing.T) {
 	}
 }
 
-// Where the name and the id of a rule disagree, nothing is changed: people edit the name, and the id would count.
+// A mapping whose group name and group ID disagree is rejected. Otherwise a user could edit the name, and the ID would
+// silently take precedence.
 func TestMappings_rejectMismatchedGroupNameAndID(t *testing.T) {
 	s := newProvisionedOrg(t, 2)
 	s.createGroup("Interns", s.users[:1])

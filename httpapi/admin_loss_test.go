@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// What the identity provider takes away is listed, restored and ended, and SCIM keeps to what the provider said.
+// Access that the identity provider removes is listed as a loss and can be restored, and the restoration can be ended.
+// SCIM keeps returning what the identity provider sent.
 func TestLosses_listRestoreAndEnd(t *testing.T) {
 	s := newProvisionedOrg(t, 0)
 	o, path, scim := s.adminEnv, s.path, s.mustSCIM

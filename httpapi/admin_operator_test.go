@@ -13,7 +13,7 @@ import (
 
 func TestMembers_listTransferAndRemove(t *testing.T) {
 	o := newAdminEnv(t)
-	list := func() map[string]bool { // who leads, by name
+	list := func() map[string]bool { // maps each node name to whether it is the leader
 		isLeader := make(map[string]bool)
 		for _, m := range o.mustDo(http.StatusOK, adminRequest{method: "GET", path: "/api/v1/members"})["members"].([]any) {
 			member := m.(map[string]any)
@@ -68,7 +68,7 @@ func TestBackup_downloadsAsAttachment(t *testing.T) {
 	o := newAdminEnv(t)
 	o.createOrganization("acme")
 	got := o.do(adminRequest{method: "GET", path: "/api/v1/backup"})
-	if got.status != http.StatusOK || !strings.Contains(got.body, "acme") { // the crew's backups are in clear
+	if got.status != http.StatusOK || !strings.Contains(got.body, "acme") { // backups of the fake cluster are not encrypted
 		t.Fatalf("%d: %q", got.status, got.body)
 	}
 	name := regexp.MustCompile(`^attachment; filename="us-\d+-\d{8}T\d{6}Z\.backup"$`)
@@ -80,7 +80,7 @@ func TestBackup_downloadsAsAttachment(t *testing.T) {
 	}
 }
 
-// Half a backup must not look like a whole one: the connection breaks.
+// If a backup fails partway, the connection is aborted so that the download does not look complete.
 func TestBackup_abortsConnectionOnFailure(t *testing.T) {
 	o := newAdminEnv(t)
 	o.cluster.Fail(errors.New("the ledger hangs"))

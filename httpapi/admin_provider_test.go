@@ -14,7 +14,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// signInWithAlgorithm signs the estate's person in by a token of some algorithm.
+// signInWithAlgorithm opens a session for the fixture's user, as if the ID token had been signed with the given
+// algorithm.
 func (e *orgFixture) signInWithAlgorithm(algorithm string) {
 	e.env.t.Helper()
 	connection, _ := e.view().Connection(directory.ConnectionID(e.params["connection"]))
@@ -64,10 +65,10 @@ func TestConnections_pinsSigningAlgorithm(t *testing.T) {
 	o.wantProblem(foreign, http.StatusNotFound, "")
 	checkAlgorithm(o.mustDo(http.StatusOK, adminRequest{method: "GET", path: path}), "RS256", "ES256")
 
-	checkAlgorithm(o.mustDo(http.StatusOK, pin(e.owner, "RS256")), "RS256", "") // declined
+	checkAlgorithm(o.mustDo(http.StatusOK, pin(e.owner, "RS256")), "RS256", "") // declines the offered algorithm
 	e.offerAlgorithm("ES256")
 	checkAlgorithm(o.mustDo(http.StatusOK, pin(e.breakGlass, "ES256")), "ES256", "")
-	checkAlgorithm(o.mustDo(http.StatusOK, pin(e.breakGlass, "ES256")), "ES256", "") // replayed
+	checkAlgorithm(o.mustDo(http.StatusOK, pin(e.breakGlass, "ES256")), "ES256", "") // repeating the request changes nothing
 	checkAlgorithm(o.mustDo(http.StatusOK, pin("", "")), "", "")
 	e.signInWithAlgorithm("EdDSA")
 	put := func(client string) map[string]any {

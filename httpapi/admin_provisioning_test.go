@@ -28,7 +28,7 @@ func TestSettings_getAndPut(t *testing.T) {
 	if got := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: settingsPath}); !sameJSON(got, put) || put["version"] == 0.0 || put["request_rate"] != -1.0 {
 		t.Fatalf("put %v, got %v", put, got)
 	}
-	// What was read may be put back; it is the same, and keeps its version.
+	// Writing back the settings that were read changes nothing, not even the version.
 	if again := o.mustDo(http.StatusOK, adminRequest{method: "PUT", path: settingsPath, body: o.do(adminRequest{method: "GET", path: settingsPath}).body}); !sameJSON(again, put) {
 		t.Fatalf("put back as %v", again)
 	}
@@ -47,7 +47,8 @@ func TestSettings_getAndPut(t *testing.T) {
 	o.wantProblem(adminRequest{method: "PUT", path: settingsPath, body: `{"version":999999}`}, http.StatusPreconditionFailed, "")
 }
 
-// What a put does not name stays, with a version and without; put settings can be emptied by naming them.
+// A PUT keeps the fields that it omits, with or without a version. To clear a field, the request must set it
+// explicitly.
 func TestSettings_putKeepsOmittedFields(t *testing.T) {
 	o := newAdminEnv(t)
 	settings := o.mustDo(http.StatusOK, adminRequest{method: "PUT", path: settingsPath, body: `{"plans":[{"name":"basic","sign_in":true,"scim":false}],` +
@@ -192,7 +193,7 @@ func TestExtensionSchemas_putValidateAndDelete(t *testing.T) {
 		t.Fatalf("%d at %q: %s", created.status, created.header.Get("Location"), created.body)
 	}
 	got := o.do(adminRequest{method: "GET", path: schemaPath})
-	again := o.do(adminRequest{method: "PUT", path: schemaPath, body: got.body}) // what was read may be put back
+	again := o.do(adminRequest{method: "PUT", path: schemaPath, body: got.body}) // a response can be written back unchanged
 	if again.status != http.StatusOK || again.body != got.body || !strings.Contains(got.body, `"resource":"User"`) {
 		t.Fatalf("%d: %s\n%s", again.status, got.body, again.body)
 	}
@@ -225,7 +226,7 @@ func TestExtensionSchemas_putValidateAndDelete(t *testing.T) {
 	o.wantProblem(adminRequest{method: "DELETE", path: schemaPath}, http.StatusNotFound, "")
 }
 
-// scimOrg is an organization with SCIM, as its IdP sees it.
+// scimOrg is an organization with SCIM enabled, and the base path and token that its IdP uses.
 type scimOrg struct {
 	*adminEnv
 	path, base, token string
@@ -239,13 +240,13 @@ func newSCIMOrg(t *testing.T) *scimOrg {
 	return s
 }
 
-// sendSCIM asks as the IdP does.
+// sendSCIM sends a SCIM request with the IdP's token.
 func (s *scimOrg) sendSCIM(method, path, body string) reply {
 	s.t.Helper()
 	return s.do(adminRequest{method: method, path: s.base + path, body: body, contentType: "application/scim+json", token: s.token})
 }
 
-// provision makes a user as the IdP does and returns the id.
+// provision creates a user through SCIM and returns the user's ID.
 func (s *scimOrg) provision(name string) string {
 	s.t.Helper()
 	created := s.sendSCIM("POST", "/Users", `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"`+name+`","emails":[{"value":"`+name+`","primary":true}]}`)
@@ -294,7 +295,7 @@ func TestUsers_inviteConvertAndRestore(t *testing.T) {
 	s.wantProblem(adminRequest{method: "DELETE", path: s.path + "/users/" + idp}, http.StatusConflict, "")
 	s.wantProblem(adminRequest{method: "DELETE", path: s.path + "/users/" + idp + "?erase=yes"}, http.StatusBadRequest, "erase")
 
-	// What the IdP deletes is out of its sight, and the owner may bring it back.
+	// A user that the IdP deletes is no longer visible through SCIM, but the owner can restore the user.
 	if got := s.sendSCIM("DELETE", "/Users/"+idp, ""); got.status != http.StatusNoContent {
 		t.Fatalf("%d: %s", got.status, got.body)
 	}
@@ -345,7 +346,7 @@ func TestSyncLog_recordsAndReplaysRequests(t *testing.T) {
 	s := newSCIMOrg(t)
 	id := s.provision("ann@acme.example")
 	patch := `{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[{"op":"replace","path":"displayName","value":"Ann"}]}`
-	for range 2 { // the second changes nothing
+	for range 2 { // the second request is a no-op
 		if got := s.sendSCIM("PATCH", "/Users/"+id, patch); got.status != http.StatusOK {
 			t.Fatalf("%d: %s", got.status, got.body)
 		}
@@ -371,7 +372,7 @@ func TestSyncLog_recordsAndReplaysRequests(t *testing.T) {
 	s.wantProblem(adminRequest{method: "GET", path: s.path + "/sync-log?page_token=AAAA"}, http.StatusBadRequest, "page_token")
 	s.wantProblem(adminRequest{method: "GET", path: s.path + "/sync-log/1.2.3"}, http.StatusNotFound, "")
 
-	// The name is taken by now, by the user that the row is about.
+	// Replaying the POST causes a conflict, because the user that it created already exists.
 	replayed := s.mustDo(http.StatusOK, adminRequest{method: "POST", path: entryPath + "/replay"})
 	if replayed["status"] != 409.0 || len(replayed["effects"].([]any)) != 0 {
 		t.Fatalf("replayed %v", replayed)

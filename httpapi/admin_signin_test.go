@@ -15,7 +15,7 @@ import (
 	"domicile/internal/seal"
 )
 
-// TestAPI_rejectsInvalidBodies sends every operation that reads a body what it must refuse.
+// Every operation that reads a request body must reject malformed and oversized bodies without changing anything.
 func TestAPI_rejectsInvalidBodies(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")
@@ -48,7 +48,7 @@ func TestAPI_rejectsInvalidBodies(t *testing.T) {
 	}
 }
 
-// TestConnectionRequests_fromDraftToActive connects an organization as its owner and the operator do it.
+// The owner and the operator take a connection request through every step, from the draft to an active connection.
 func TestConnectionRequests_fromDraftToActive(t *testing.T) {
 	o := newAdminEnv(t)
 	e, issuer := o.newOrgFixture("acme"), admintest.NewIssuer(t)
@@ -162,7 +162,7 @@ func TestConnectionRequests_concurrentEditsConflict(t *testing.T) {
 	o.wantProblem(adminRequest{method: "GET", path: "/api/v1/connection-requests?page_token=AAAA"}, http.StatusBadRequest, "page_token")
 }
 
-// What an owner types is not a way to reach machines inside, nor to learn of them (cases 26, 38 and 39).
+// An owner cannot use the issuer URL to reach internal hosts or to learn anything about them (attacks 26, 38 and 39).
 func TestConnectionRequests_rejectsUnsafeIssuers(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")
@@ -225,7 +225,7 @@ func TestDomains(t *testing.T) {
 		o.wantProblem(adminRequest{method: "GET", path: e.path + "/domains/" + name}, http.StatusNotFound, "")
 		o.wantProblem(adminRequest{method: "POST", path: e.path + "/domains/" + name + "/verify"}, http.StatusNotFound, "")
 	}
-	o.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path + "/domains/Corp.example"}) // in any spelling of a domain
+	o.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path + "/domains/Corp.example"}) // domain names are case-insensitive
 	other := o.newOrgFixture("other")
 	o.wantProblem(adminRequest{method: "POST", path: other.path + "/domains", body: `{"name":"corp.example"}`, session: other.owner}, http.StatusConflict, "name")
 	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: path})
@@ -294,7 +294,7 @@ func TestConnections_secretRotation(t *testing.T) {
 	o.wantProblem(adminRequest{method: "POST", path: path + "/secret", body: `{"client_secret":"x"}`}, http.StatusConflict, "")
 }
 
-// Every address that a connection's answer gives to be registered somewhere is one of ours.
+// Every URL that a connection lists for registration at the identity provider must be served by one of our routes.
 func TestConnections_listedURLsAreServed(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")
@@ -318,7 +318,8 @@ func TestConnections_listedURLsAreServed(t *testing.T) {
 	}
 }
 
-// Where the provider wants a certificate uploaded, the answer says where it is.
+// If the identity provider requires an uploaded certificate, the response contains the certificate's URL instead of a
+// JWKS URL.
 func TestConnections_includesCertificateURL(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")
@@ -332,7 +333,7 @@ func TestConnections_includesCertificateURL(t *testing.T) {
 	}
 }
 
-// A user who came by signing in is shown like any other.
+// A user who was created just in time at sign-in is listed like any other user.
 func TestUsers_listsJustInTimeUsers(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")

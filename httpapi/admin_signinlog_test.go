@@ -10,10 +10,10 @@ import (
 	"domicile/fsm/directory"
 )
 
-// TestSignIns_filtersAndAuthorizesList asks for the log of sign-ins with each filter, and as everybody.
+// The test lists the sign-in log with each filter, and then checks which callers may read it.
 func TestSignIns_filtersAndAuthorizesList(t *testing.T) {
 	o := newAdminEnv(t)
-	e, other := o.newOrgFixture("acme"), o.newOrgFixture("other") // each has sessions of the root user, of break glass and of an invited person
+	e, other := o.newOrgFixture("acme"), o.newOrgFixture("other") // each has sessions for the root user, a break-glass account and an invited user
 	e.propose(&command.RecordRefusals{Rows: []directory.SignIn{
 		{
 			At: directory.Time(time.Now().UnixMicro()), Method: directory.SignInProvider, Reason: "not_provisioned", Reference: "4F2A9C01", More: 2,
@@ -30,7 +30,7 @@ func TestSignIns_filtersAndAuthorizesList(t *testing.T) {
 	}
 	all := list("")
 	successful := len(all) - 2
-	newest := all[1] // of one command the last row comes first
+	newest := all[1] // the rows of a command are listed in reverse order
 	delete(newest, "id")
 	at := newest["at"]
 	delete(newest, "at")

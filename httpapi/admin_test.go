@@ -176,7 +176,8 @@ func TestConnections(t *testing.T) {
 	o.wantProblem(adminRequest{method: "GET", path: connPath}, http.StatusNotFound, "")
 }
 
-// operatorRequests is every route that the operator's token guards, with a body that fits where one is wanted.
+// operatorRequests returns requests to routes that require the operator token, with a valid body for each route that
+// needs one.
 func operatorRequests(organization string) []adminRequest {
 	return []adminRequest{
 		{method: "POST", path: organizationsPath, body: `{"slug":"other","name":"x"}`},
@@ -205,7 +206,8 @@ func operatorRequests(organization string) []adminRequest {
 	}
 }
 
-// Whatever route is added: without the operator's token there is nothing to see.
+// Every route that accepts the operator token must reject unauthenticated requests. The routes come from the OpenAPI
+// document, so new ones are covered automatically.
 func TestAdmin_everyRouteRequiresAuthentication(t *testing.T) {
 	o := newAdminEnv(t)
 	document := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: "/api/v1/openapi.json", token: "-"})
@@ -251,7 +253,7 @@ func TestAdmin_validatesRequestBodies(t *testing.T) {
 		if a.body == "" {
 			continue
 		}
-		first := strings.SplitN(a.body, `"`, 3)[1] // the first member's name
+		first := strings.SplitN(a.body, `"`, 3)[1] // name of the first JSON field
 		for name, test := range map[string]struct {
 			body, contentType string
 			status            int
@@ -300,7 +302,8 @@ func TestAdmin_validatesRequestBodies(t *testing.T) {
 	}
 }
 
-// What reads no body says so, rather than doing something that may not have been meant.
+// An operation that takes no body rejects a request that has one. Ignoring the body could do something that the caller
+// did not intend.
 func TestAdmin_rejectsUnexpectedBody(t *testing.T) {
 	o := newAdminEnv(t)
 	requests := []adminRequest{
@@ -373,7 +376,7 @@ func TestAdmin_malformedIDsAreNotFound(t *testing.T) {
 			t.Run(a.method+" "+a.path, func(*testing.T) { o.wantProblem(a, http.StatusNotFound, "") })
 		}
 	}
-	o.mustDo(http.StatusOK, adminRequest{method: "GET", path: path}) // nothing of the above deleted it
+	o.mustDo(http.StatusOK, adminRequest{method: "GET", path: path}) // none of the requests above deleted the organization
 }
 
 func TestAdmin_reportsServerErrorsWithoutDetails(t *testing.T) {
@@ -412,7 +415,7 @@ func TestAdmin_reportsServerErrorsWithoutDetails(t *testing.T) {
 	o.mustDo(http.StatusCreated, create)
 }
 
-// What the operator does is written in the operator's name.
+// Commands that result from the operator's requests name the operator as their actor.
 func TestAdmin_recordsOperatorAsActor(t *testing.T) {
 	o := newAdminEnv(t)
 	var actors []string

@@ -9,8 +9,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// TestAdmin_trimsAndValidatesRedirectURIs: addresses that are compared to the letter lose what is around them and nothing else; of several in one text,
-// or one for whatever comes, somebody hears before no sign-in works.
+// Redirect URIs are compared exactly, so only surrounding white space and quotes are removed. A value with several URIs
+// or a wildcard is rejected right away, because it would make every sign-in fail later.
 func TestAdmin_trimsAndValidatesRedirectURIs(t *testing.T) {
 	o := newAdminEnv(t)
 	created := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: "/api/v1/applications",
@@ -32,7 +32,8 @@ func TestAdmin_trimsAndValidatesRedirectURIs(t *testing.T) {
 	}
 }
 
-// TestAccess_matchesGroupNamesLeniently: filters and rules find groups as people write their names, and say how a filter is written.
+// Filters and group mappings match group names regardless of case, quotes and white space. The error for a filter in
+// another syntax shows the correct syntax.
 func TestAccess_matchesGroupNamesLeniently(t *testing.T) {
 	o := newAdminEnv(t)
 	path := o.createOrganization("rep")

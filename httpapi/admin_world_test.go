@@ -12,7 +12,8 @@ import (
 
 const operatorToken = servicestest.OperatorToken
 
-// adminEnv is a world as its operator sees it: behind a balancer that has the region's name, and without anybody who sends mails.
+// adminEnv is a test region for calling the admin API. It has a single node that is configured with the region's public
+// URL, as if behind a load balancer, and it cannot send email.
 type adminEnv struct{ *testEnv }
 
 func newAdminEnv(t testing.TB) *adminEnv {
@@ -24,19 +25,19 @@ func newAdminEnv(t testing.TB) *adminEnv {
 	return o
 }
 
-// adminRequest is one request to the office; zero values are an operator's JSON request.
+// adminRequest describes a request to an adminEnv. By default, it is sent as JSON with the operator token.
 type adminRequest struct {
 	method, path, body string
-	contentType        string // "" is application/json where there is a body
-	token              string // "" is the operator's, "-" is none
-	session            string // a session's token, in place of the operator's
-	linkCookie         string // the cookie of a browser that a link opened, in place of the operator's token
-	site               string // Sec-Fetch-Site; "" is not sent
-	origin             string // Origin; "" is not sent
-	host               string // Host; "" is the server's address
-	language           string // Accept-Language; "" is not sent
-	etag               string // If-None-Match; "" is not sent
-	noRedirect         bool   // and shows where it is sent
+	contentType        string // defaults to application/json if there is a body
+	token              string // Authorization header; defaults to the operator token, and "-" omits the header
+	session            string // session token, sent instead of the operator token
+	linkCookie         string // cookie set by opening a link, sent instead of the operator token
+	site               string // Sec-Fetch-Site header; omitted if empty
+	origin             string // Origin header; omitted if empty
+	host               string // Host header; defaults to the server's address
+	language           string // Accept-Language header; omitted if empty
+	etag               string // If-None-Match header; omitted if empty
+	noRedirect         bool   // return redirects instead of following them
 }
 
 func (o *adminEnv) do(a adminRequest) reply {
@@ -69,7 +70,7 @@ func (o *adminEnv) do(a adminRequest) reply {
 	return o.roundTrip(client.Do, req)
 }
 
-// mustDo asks for something that succeeds and returns the answer's members.
+// mustDo sends a request, fails the test unless the response has the given status, and returns the decoded JSON body.
 func (o *adminEnv) mustDo(status int, a adminRequest) map[string]any {
 	o.t.Helper()
 	got := o.do(a)
@@ -85,7 +86,8 @@ func (o *adminEnv) mustDo(status int, a adminRequest) map[string]any {
 	return decoded
 }
 
-// wantProblem checks that an answer is a problem of this status about this field.
+// wantProblem sends a request and checks that the response is a problem document with the given status and field. It
+// returns the decoded document.
 func (o *adminEnv) wantProblem(a adminRequest, status int, field string) map[string]any {
 	o.t.Helper()
 	got := o.do(a)
@@ -105,7 +107,7 @@ func (o *adminEnv) wantProblem(a adminRequest, status int, field string) map[str
 	return problem
 }
 
-// createOrganization makes one with SCIM and returns its path.
+// createOrganization creates an organization with SCIM enabled and returns its API path.
 func (o *adminEnv) createOrganization(slug string) string {
 	o.t.Helper()
 	created := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: organizationsPath, body: `{"slug":"` + slug + `","name":"Acme","scim":"active"}`})
@@ -114,7 +116,7 @@ func (o *adminEnv) createOrganization(slug string) string {
 
 const organizationsPath = "/api/v1/organizations"
 
-// sameJSON reports whether two values are the same JSON.
+// sameJSON reports whether a and b have the same JSON encoding.
 func sameJSON(a, b any) bool {
 	x, errX := json.Marshal(a)
 	y, errY := json.Marshal(b)

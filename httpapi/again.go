@@ -8,7 +8,8 @@ import (
 	"domicile/internal/ui"
 )
 
-// renderResubmitPage answers a form that was sent after the session had ended: its page has what was typed, to be sent once more.
+// renderResubmitPage responds to a form that was submitted after the session ended. The page preserves the input, so
+// that the user can sign in and submit it again.
 func (a *server) renderResubmitPage(c *gin.Context) error {
 	page := ui.Message{
 		Frame: a.frame("Your session has ended"), Tone: ui.ToneNotice, Heading: "Your session has ended",

@@ -12,8 +12,8 @@ import (
 	"domicile/internal/api"
 )
 
-// apiRoutes has a route for each operation of the API that wants a right, and one for the document that describes them all. What a person
-// asks about themselves has its route where that is answered.
+// apiRoutes returns a route for each API operation that requires a permission, and one for the OpenAPI document.
+// Operations on the signed-in user's own data are registered next to their handlers.
 func (a *server) apiRoutes() []route {
 	routes := []route{selfServiceRoute(api.Do.Meta.GetOpenAPI.Spec, a.getOpenAPI)}
 	all := apiOperations()
@@ -30,7 +30,8 @@ func (a *server) apiRoutes() []route {
 	return routes
 }
 
-// apiOperations are derived from their types once, for all servers of a process.
+// apiOperations returns the operations that require a permission. Their schemas are derived once and shared by all
+// servers in the process.
 var apiOperations = sync.OnceValue(func() (all []*openapi.Route) {
 	for _, operation := range api.Specs() {
 		if operation.Scope != "" {
@@ -54,7 +55,7 @@ func classForOperation(r *openapi.Route) *routeClass {
 	return classAdmin
 }
 
-// operationHandler is the handler that has the console run an operation.
+// operationHandler returns a handler that runs the operation r in the admin service.
 func (a *server) operationHandler(r *openapi.Route) openapi.Handler {
 	handle := func(c *gin.Context) error {
 		out, err := r.Invoke(c, func(ctx context.Context, call api.Call, read func(any) error) (any, error) {
@@ -63,7 +64,7 @@ func (a *server) operationHandler(r *openapi.Route) openapi.Handler {
 				return nil, err
 			}
 			if move, moved := a.Console.FindMoved(ctx, call.Organization); moved && !r.AfterMove {
-				return nil, move.CheckWritable() // before the body is read
+				return nil, move.CheckWritable() // fail before reading the body
 			}
 			return operation.Run(ctx, call, read)
 		})

@@ -14,10 +14,11 @@ import (
 	"github.com/gin-gonic/gin"
 )
 
-// streamWriteTimeout is how long the reader of a stream may take for a piece of it: as much as the connection's buffers hold.
+// streamWriteTimeout is how long a client may take to read one chunk of a streamed response. A chunk is as much data as
+// fits in the connection's buffers.
 const streamWriteTimeout = time.Minute
 
-// sendDownload answers with what is made while it is sent.
+// sendDownload streams download to the client as it is generated.
 func (a *server) sendDownload(c *gin.Context, media string, download *api.Download) error {
 	if strings.HasPrefix(media, "text/") {
 		media += "; charset=utf-8"
@@ -41,7 +42,7 @@ func (a *server) sendDownload(c *gin.Context, media string, download *api.Downlo
 	if err != nil && c.Writer.Written() {
 		a.Logger.LogAttrs(ctx, slog.LevelWarn, "a download was cut off", slog.String("path", c.FullPath()), slog.Any("error", err))
 		telemetry.EventFrom(ctx).SetError("cut off")
-		panic(http.ErrAbortHandler) // half of it must not look like all
+		panic(http.ErrAbortHandler) // a partial download must not look complete
 	}
 	if err != nil {
 		h.Del("Content-Disposition")
@@ -49,18 +50,19 @@ func (a *server) sendDownload(c *gin.Context, media string, download *api.Downlo
 	return err
 }
 
-// startStream begins an answer that may take long: the server's bounds on a whole request are lifted; what is bounded instead is how long the
-// client may take for a piece.
+// startStream starts a response that may take a long time. It replaces the server's timeouts for the whole request with
+// a timeout for each write.
 func startStream(c *gin.Context, contentType string) (streamWriter, error) {
 	if err := clearReadDeadline(c); err != nil {
 		return streamWriter{}, err
 	}
 	c.Writer.Header()["Content-Type"] = []string{contentType}
-	c.Writer.Header()["X-Accel-Buffering"] = []string{"no"} // nginx would keep it until the end
+	c.Writer.Header()["X-Accel-Buffering"] = []string{"no"} // otherwise nginx buffers the whole response
 	return streamWriter{c.Writer, http.NewResponseController(c.Writer)}, nil
 }
 
-// clearReadDeadline lets a request go on for longer than it may take to be read: the end of that time would end its context.
+// clearReadDeadline lets a request run longer than the server's read timeout, which would otherwise cancel the
+// request's context.
 func clearReadDeadline(c *gin.Context) error {
 	if err := http.NewResponseController(c.Writer).SetReadDeadline(time.Time{}); err != nil {
 		return fmt.Errorf("lift the bound on the request: %w", err)
@@ -68,7 +70,7 @@ func clearReadDeadline(c *gin.Context) error {
 	return nil
 }
 
-// streamWriter gives the client time for each piece.
+// streamWriter extends the write deadline before each write.
 type streamWriter struct {
 	io.Writer
 	control *http.ResponseController
@@ -82,7 +84,7 @@ func (w streamWriter) Write(p []byte) (int, error) {
 	return w.Writer.Write(p)
 }
 
-// Close sends what is left. The answer goes on until its handler returns.
+// Close flushes buffered data. The response does not end until the handler returns.
 func (w streamWriter) Close() error {
 	if err := w.control.SetWriteDeadline(time.Now().Add(streamWriteTimeout)); err != nil {
 		return err
@@ -90,7 +92,7 @@ func (w streamWriter) Close() error {
 	return w.control.Flush()
 }
 
-// flushWriter sends each piece at once.
+// flushWriter is a streamWriter that flushes after each write.
 type flushWriter struct{ streamWriter }
 
 // Write implements io.Writer.

@@ -14,18 +14,20 @@ import (
 )
 
 const (
-	// streamLifetime is how long one answer goes on. Clients of server-sent events come again by themselves.
+	// streamLifetime is the maximum duration of an event stream. Clients of server-sent events reconnect automatically.
 	streamLifetime = time.Minute
-	// streamWait is the longest silence, in seconds; a comment then keeps proxies from hanging up.
+	// streamWait is the maximum idle time of a stream, in seconds. After that, the server sends the current position,
+	// which keeps proxies from closing the connection.
 	streamWait = 15
 )
 
-// feedOperations are the operations whose answers tell of events.
+// feedOperations lists the IDs of the operations that return events.
 var feedOperations = []string{api.Do.ListEvents.ID, api.Do.GetSnapshot.ID, api.Do.Region.ListEvents.ID, api.Do.Region.GetSnapshot.ID}
 
 const mediaStream = "text/event-stream"
 
-// eventsHandler answers with a page, or with a stream if that is what the client wants.
+// eventsHandler returns a handler that streams server-sent events if the client accepts them. Otherwise the handler
+// calls page, which returns a single page of events.
 func (a *server) eventsHandler(r *openapi.Route, page openapi.Handler) openapi.Handler {
 	list := api.Operation[api.EventQuery, api.Events]{Spec: r.Spec}
 	return func(c *gin.Context) error {
@@ -62,21 +64,21 @@ func (a *server) eventsHandler(r *openapi.Route, page openapi.Handler) openapi.H
 			for _, event := range events.Events {
 				data, _ := json.Marshal(event)
 				if _, err := fmt.Fprintf(w, "id: %s\nevent: %s\ndata: %s\n\n", event.ID, event.Type, data); err != nil {
-					return nil //nolint:nilerr // the client has gone
+					return nil // the client disconnected
 				}
 			}
-			if len(events.Events) == 0 { // no event, but the place from where a client comes again
+			if len(events.Events) == 0 { // send only the position from which the client can resume
 				if _, err := fmt.Fprintf(w, "id: %s\n\n", events.Next); err != nil {
-					return nil //nolint:nilerr // the client has gone
+					return nil // the client disconnected
 				}
 			}
 			if events, err = api.Run(ctx, a.Console, list, call, api.EventQuery{After: events.Next, Wait: streamWait, Logs: query.Logs}); err != nil {
-				return nil //nolint:nilerr // the client comes again and hears why
+				return nil // the client gets the error when it reconnects
 			}
 			if openapi.Reauthorize(c) != nil {
 				return nil
 			}
 		}
-		return nil // and the client asks another node
+		return nil // this node is stopping, so the client reconnects to another one
 	}
 }

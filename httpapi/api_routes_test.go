@@ -7,7 +7,7 @@ import (
 	"domicile/internal/api"
 )
 
-// apiRoutes are those of the API that want a right.
+// apiRoutes returns the API routes that require a permission.
 func apiRoutes() []*openapi.Route {
 	var routes []*openapi.Route
 	for _, operation := range api.Specs() {
@@ -18,7 +18,7 @@ func apiRoutes() []*openapi.Route {
 	return routes
 }
 
-// Every operation has a service that runs it.
+// Every operation must be bound to a service method that implements it.
 func TestAPI_everyOperationIsImplemented(t *testing.T) {
 	services := newAdminEnv(t).nodes[0].services()
 	for _, r := range apiRoutes() {

@@ -15,11 +15,13 @@ import (
 
 var (
 	classApps = &routeClass{name: "apps", protocol: protocolOAuth, maxBody: 64 << 10, timeout: 20 * time.Second}
-	// Questions of proxies, at every request of theirs. What they send along is not read.
+	// classVerify is for the authentication check that reverse proxies make for each of their requests. The body is not
+	// read.
 	classVerify = &routeClass{name: "verify", protocol: protocolOAuth, maxBody: 0}
 )
 
-// appRoutes are those of applications: the OpenID Connect provider, and the judge that proxies ask.
+// appRoutes returns the routes for applications: the OpenID Connect provider and the forward authentication endpoint
+// for reverse proxies.
 func (a *server) appRoutes() []route {
 	if a.Apps == nil {
 		return nil
@@ -42,7 +44,8 @@ func (a *server) appRoutes() []route {
 	return append(routes, a.verifyRoutes()...)
 }
 
-// withCORS lets scripts of any site read an answer: it depends on no cookie, only on what the script itself sends.
+// withCORS allows scripts from any origin to read the response. This is safe because the response depends only on what
+// the script sends, not on cookies.
 func (a *server) withCORS(next handler) handler {
 	return func(c *gin.Context) error {
 		c.Writer.Header()["Access-Control-Allow-Origin"] = []string{"*"}
@@ -50,7 +53,7 @@ func (a *server) withCORS(next handler) handler {
 	}
 }
 
-// handlePreflight answers the question of a browser whether a script may ask (Fetch §4.8).
+// handlePreflight handles a CORS preflight request (Fetch §4.8).
 func (a *server) handlePreflight(c *gin.Context) error {
 	h := c.Writer.Header()
 	h.Set("Access-Control-Allow-Origin", "*")
@@ -60,15 +63,15 @@ func (a *server) handlePreflight(c *gin.Context) error {
 	return openapi.RespondNoContent(c)
 }
 
-const keysCacheControl = "public, max-age=300" // well below the hour that a key is published ahead of its first signature
+const keysCacheControl = "public, max-age=300" // a key is published an hour before its first use, so max-age must be well below that
 
-// getOIDCMetadata answers GET /oidc/.well-known/openid-configuration.
+// getOIDCMetadata handles GET /oidc/.well-known/openid-configuration.
 func (a *server) getOIDCMetadata(c *gin.Context) error {
 	c.Writer.Header().Set("Cache-Control", keysCacheControl)
 	return openapi.Respond(c, http.StatusOK, a.Apps.Metadata())
 }
 
-// getJWKS answers GET /oidc/jwks.
+// getJWKS handles GET /oidc/jwks.
 func (a *server) getJWKS(c *gin.Context) error {
 	keys, err := a.Apps.KeySet(c.Request.Context())
 	if err != nil {
@@ -78,7 +81,7 @@ func (a *server) getJWKS(c *gin.Context) error {
 	return openapi.Respond(c, http.StatusOK, keys)
 }
 
-// oidcTokenResponse is OpenID Connect Core §3.1.3.3.
+// oidcTokenResponse is a successful token response (OpenID Connect Core §3.1.3.3).
 type oidcTokenResponse struct {
 	AccessToken string `json:"access_token"`
 	TokenType   string `json:"token_type"`
@@ -88,7 +91,7 @@ type oidcTokenResponse struct {
 	Refresh     string `json:"refresh_token,omitempty"`
 }
 
-// issueAppTokens answers POST /oidc/token.
+// issueAppTokens handles POST /oidc/token.
 func (a *server) issueAppTokens(c *gin.Context) error {
 	request, err := parseOAuthRequest(c)
 	if err != nil {
@@ -104,8 +107,8 @@ func (a *server) issueAppTokens(c *gin.Context) error {
 	})
 }
 
-// getUserinfo answers GET and POST /oidc/userinfo (OpenID Connect Core §5.3): 401 when the session has ended, 503 when this node
-// cannot know.
+// getUserinfo handles GET and POST /oidc/userinfo (OpenID Connect Core §5.3). It responds with 401 if the session has
+// ended, and with 503 if this node cannot check the session.
 func (a *server) getUserinfo(c *gin.Context) error {
 	token, ok := bearerToken(c.Request)
 	if !ok {
@@ -118,7 +121,7 @@ func (a *server) getUserinfo(c *gin.Context) error {
 	return openapi.Respond(c, http.StatusOK, claims)
 }
 
-// setReferenceID answers POST /oidc/reference-id.
+// setReferenceID handles POST /oidc/reference-id.
 func (a *server) setReferenceID(c *gin.Context) error {
 	request, err := parseOAuthRequest(c)
 	if err == nil {

@@ -15,14 +15,16 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// startPendingRequest asks for a sign-in that the browser's session does not do for, and returns the way back to the request.
+// startPendingRequest sends an authorization request that requires a new sign-in, and returns the URL that resumes the
+// request afterward.
 func (s *appEnv) startPendingRequest(b *oidctest.Browser, pairs ...string) string {
 	s.testEnv.t.Helper()
 	a := s.get(b, s.authorizePath(pairs...))
 	return s.wantSignInRedirect(a)
 }
 
-// wantSignInRedirect checks that an answer leads to a sign-in, and returns the way back to the request that waits.
+// wantSignInRedirect checks that the response redirects to the sign-in page, and returns the URL that resumes the
+// pending authorization request.
 func (s *appEnv) wantSignInRedirect(a reply) string {
 	s.testEnv.t.Helper()
 	location := mustURL(s.testEnv.t, a.header.Get("Location"))
@@ -33,7 +35,8 @@ func (s *appEnv) wantSignInRedirect(a reply) string {
 	return returnTo
 }
 
-// startSignInReturningTo starts the sign-in that leads to way, and returns the request to the provider.
+// startSignInReturningTo starts a sign-in that ends at returnTo, and returns the URL of the authorization request to
+// the identity provider.
 func (s *appEnv) startSignInReturningTo(b *oidctest.Browser, returnTo string) *url.URL {
 	s.testEnv.t.Helper()
 	idpURL, page := s.startSignIn(b, url.Values{"email": {appUserEmail}, "return_to": {returnTo}})
@@ -43,7 +46,8 @@ func (s *appEnv) startSignInReturningTo(b *oidctest.Browser, returnTo string) *u
 	return mustURL(s.testEnv.t, idpURL)
 }
 
-// signInAndResume walks through the provider, and then returns what the resumed request answers.
+// signInAndResume signs in at the identity provider, resumes the pending authorization request at returnTo, and returns
+// the response.
 func (s *appEnv) signInAndResume(b *oidctest.Browser, idpURL *url.URL, returnTo string) reply {
 	s.testEnv.t.Helper()
 	resp := s.get(b, s.authenticateAtIdP(b, idpURL.String(), appUserEmail))
@@ -53,7 +57,7 @@ func (s *appEnv) signInAndResume(b *oidctest.Browser, idpURL *url.URL, returnTo 
 	return s.get(b, returnTo)
 }
 
-// authTime buys a code, and returns when the person authenticated.
+// authTime redeems an authorization code and returns the auth_time claim of the ID token.
 func (s *appEnv) authTime(code string) time.Time {
 	s.testEnv.t.Helper()
 	_, token := s.redeemCode(code)
@@ -77,8 +81,9 @@ func (s *appEnv) checkRecentAuthTime(code string) {
 	}
 }
 
-// TestApps_forwardsPromptAndMaxAge: what an application demands of a sign-in reaches the provider, which asks for the password again although it
-// knows the person, and the ID token has the new time. Request, sign-in and return are on different nodes.
+// An application's prompt and max_age parameters are forwarded to the identity provider, which asks for the password
+// again even though the user has a session there. The ID token then has the new auth_time. The sign-in starts on a
+// different node than the one that handles the authorization request and the callback.
 func TestApps_forwardsPromptAndMaxAge(t *testing.T) {
 	for name, test := range map[string]struct {
 		connSettings   directory.ConnectionSettings
@@ -101,7 +106,7 @@ func TestApps_forwardsPromptAndMaxAge(t *testing.T) {
 			s.putConnection(true)
 			b := s.newSignedInBrowser(appUserEmail)
 			s.ledger.Advance(time.Hour)
-			if name == "nothing, to the connection" { // the application is served at once; somebody else's browser is not
+			if name == "nothing, to the connection" { // the signed-in browser gets a code right away, but a new browser must sign in
 				s.obtainCode(b, test.pairs...)
 				b = s.browser()
 			}
@@ -120,7 +125,7 @@ func TestApps_forwardsPromptAndMaxAge(t *testing.T) {
 	}
 }
 
-// TestApps_reusesSessionWithinMaxAge: a session that does is not ended, and nobody is asked.
+// A session that satisfies max_age is reused without a new sign-in.
 func TestApps_reusesSessionWithinMaxAge(t *testing.T) {
 	s := newAppEnv(t, false)
 	b := s.newSignedInBrowser(appUserEmail)
@@ -134,8 +139,8 @@ func TestApps_reusesSessionWithinMaxAge(t *testing.T) {
 	}
 }
 
-// TestApps_reauthenticationCannotBeBypassed: somebody who takes the demand out of an address, a form or the provider's request gets a session, and the
-// application no code for it.
+// A user who removes the reauthentication requirement from a URL, a form or the request to the identity provider still
+// gets a session, but the application gets no code for that session.
 func TestApps_reauthenticationCannotBeBypassed(t *testing.T) {
 	for name, test := range map[string]struct {
 		fault oidctest.Fault
@@ -173,8 +178,8 @@ func TestApps_reauthenticationCannotBeBypassed(t *testing.T) {
 	}
 }
 
-// TestApps_forcesSignInWhenAuthTimeIsMissing: a provider that does not say when people authenticate is told to do it now; for max_age in a second
-// round, and in no third one.
+// If the identity provider does not return auth_time, it is asked to authenticate the user again with prompt=login. For
+// max_age, this takes a second round trip, but never a third.
 func TestApps_forcesSignInWhenAuthTimeIsMissing(t *testing.T) {
 	t.Run("prompt=login", func(t *testing.T) {
 		s := newAppEnv(t, false)
@@ -196,7 +201,7 @@ func TestApps_forcesSignInWhenAuthTimeIsMissing(t *testing.T) {
 		}
 		s.checkRecentAuthTime(s.appCallbackParams(s.signInAndResume(b, idpURL, secondReturnTo)).Get("code"))
 		s.obtainCode(b, "max_age", "600")
-		// And a browser that leaves the second round out.
+		// A browser that skips the second round trip gets no code.
 		b = s.browser()
 		returnTo = s.startPendingRequest(b, "max_age", "600")
 		secondReturnTo = s.wantSignInRedirect(s.signInAndResume(b, s.startSignInReturningTo(b, returnTo), returnTo))
@@ -206,13 +211,14 @@ func TestApps_forcesSignInWhenAuthTimeIsMissing(t *testing.T) {
 	})
 }
 
-// TestApps_reportsThatGoogleCannotReauthenticate: Google takes no prompt=login, and does not say when people authenticate. It is asked for the account
-// instead, which is no new authentication: the application is told so, and nobody ends on a page of Google's.
+// Google supports neither prompt=login nor auth_time, so it receives prompt=select_account instead. Selecting an
+// account does not count as reauthentication. The application therefore gets login_required, and the user is not left
+// on a Google page.
 func TestApps_reportsThatGoogleCannotReauthenticate(t *testing.T) {
 	for name, test := range map[string]struct {
-		connPrompt string // the connection's prompt
+		connPrompt string // prompt setting of the connection
 		pairs      []string
-		prompts    []string // that the provider is asked with, round by round
+		prompts    []string // prompt that the identity provider receives in each round trip
 	}{
 		"prompt=login":           {"", []string{"prompt", "login"}, []string{"select_account"}},
 		"max_age":                {"", []string{"max_age", "600"}, []string{"", "select_account"}},
@@ -246,13 +252,13 @@ func TestApps_reportsThatGoogleCannotReauthenticate(t *testing.T) {
 			if params := s.appCallbackParams(last); params.Get("error") != "login_required" || params.Get("code") != "" {
 				t.Errorf("the application is told %v", params)
 			}
-			s.obtainCode(b) // the sign-in itself is good
+			s.obtainCode(b) // the sign-in itself succeeded
 		})
 	}
 }
 
-// TestApps_offersRetryAfterRefusedReauthentication: a provider that refuses ends in a page with two ways: to try again, for the same application and with
-// the same demand, and back to the application. The old session stays.
+// If the identity provider refuses the sign-in, the error page offers two options: to retry for the same application
+// with the same prompt, or to return to the application. The existing session stays valid.
 func TestApps_offersRetryAfterRefusedReauthentication(t *testing.T) {
 	for _, mode := range []directory.ResponseMode{directory.ResponseQuery, directory.ResponseFormPost} {
 		t.Run(string(mode), func(t *testing.T) {
@@ -288,7 +294,7 @@ func checkRefusedReauthentication(t *testing.T, s *appEnv, b *oidctest.Browser) 
 	s.obtainCode(b)
 }
 
-// TestApps_keepsRequestAfterMistypedEmail: an address that leads nowhere does not lose the application's request.
+// A mistyped email address does not discard the application's pending request.
 func TestApps_keepsRequestAfterMistypedEmail(t *testing.T) {
 	s := newAppEnv(t, false)
 	b := s.browser()

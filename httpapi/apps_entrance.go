@@ -12,11 +12,13 @@ import (
 	"domicile/oidc/apps"
 )
 
-// fieldUnknown has the sign-in page say that the organization of an application's request is not in this region.
+// fieldUnknown is the query parameter that makes the sign-in page report that the organization requested by an
+// application is not in this region.
 const fieldUnknown = "unknown"
 
-// signInURL is the address at which a sign-in begins that leads to returnTo. Even one without a page begins at an address of
-// ours, which has the limits of sign-ins and is on the host that gets their cookies.
+// signInURL returns the URL that starts the sign-in described by e and then continues at returnTo. Even a sign-in that
+// shows no page starts at one of our URLs, so that the sign-in rate limits apply and the cookies are set on the right
+// host.
 func (a *server) signInURL(e apps.SignInTarget, returnTo string) string {
 	path, query := pathLogin, url.Values{"return_to": {returnTo}}
 	switch {
@@ -36,8 +38,8 @@ func (a *server) signInURL(e apps.SignInTarget, returnTo string) string {
 	return path + "?" + query.Encode()
 }
 
-// renderAccountChooser shows the question who goes on. Its answers are links: each has a sealed request, and the one for staying serves this
-// person alone.
+// renderAccountChooser asks the user which account to continue with. Each choice is a link that contains a sealed
+// request. The link that keeps the current account works only for that user.
 func (a *server) renderAccountChooser(c *gin.Context, next apps.AuthorizeResult) error {
 	returnTo := a.resumeURL(c, next.Request)
 	principal, err := a.currentUser(c)
@@ -51,7 +53,7 @@ func (a *server) renderAccountChooser(c *gin.Context, next apps.AuthorizeResult)
 	page.Self = returnTo
 	name, email := displayIdentity(principal)
 	page.Person = cmp.Or(email, name)
-	if directory.EmailDomain(next.Target.Hint) != "" { // anybody can write a link: other texts are not shown
+	if directory.EmailDomain(next.Target.Hint) != "" { // anyone can craft a link, so show the hint only if it is an email address
 		page.Expected = next.Target.Hint
 	}
 	if next.AccountChoice.ContinueRequest != "" {
@@ -60,8 +62,9 @@ func (a *server) renderAccountChooser(c *gin.Context, next apps.AuthorizeResult)
 	return a.render(c, http.StatusOK, page)
 }
 
-// appSignInURL is where the application that waits at returnTo begins a sign-in in another region; empty where none waits, or where it
-// has no such address. The other region cannot read the request, so the application has to ask anew.
+// appSignInURL returns the URL at which the application whose request is pending at returnTo starts a sign-in in
+// another region. It returns "" if no request is pending or the application has no such URL. The other region cannot
+// read the pending request, so the application must send a new one.
 func (a *server) appSignInURL(c *gin.Context, region directory.Region, returnTo string) string {
 	id, _ := a.pendingApplication(c, returnTo)
 	if id == "" {

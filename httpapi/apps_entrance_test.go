@@ -23,7 +23,8 @@ const (
 	shopLoginEU = shopLogin + "?iss=https%3A%2F%2Feu.example.com%2Foidc"
 )
 
-// followLocalRedirects follows an answer through our own redirects, and returns the first that is a page or leads elsewhere.
+// followLocalRedirects follows redirects within our own site, and returns the first response that is a page or
+// redirects to another site.
 func (s *appEnv) followLocalRedirects(b *oidctest.Browser, a reply) reply {
 	s.testEnv.t.Helper()
 	for range 8 {
@@ -36,13 +37,13 @@ func (s *appEnv) followLocalRedirects(b *oidctest.Browser, a reply) reply {
 	return a
 }
 
-// requestAuthorization sends a browser with an authorization request, as far as it goes here without a click.
+// requestAuthorization sends an authorization request from the browser and follows redirects within our own site.
 func (s *appEnv) requestAuthorization(b *oidctest.Browser, pairs ...string) reply {
 	s.testEnv.t.Helper()
 	return s.followLocalRedirects(b, s.get(b, s.authorizePath(pairs...)))
 }
 
-// clickLink follows the link of a page that has this text.
+// clickLink follows the link on the page that has the given text.
 func (s *appEnv) clickLink(b *oidctest.Browser, page reply, text string) reply {
 	s.testEnv.t.Helper()
 	return s.followLocalRedirects(b, s.get(b, s.findLink(page, text)))
@@ -57,7 +58,8 @@ func (s *appEnv) findLink(page reply, text string) string {
 	return html.UnescapeString(link[1])
 }
 
-// wantIdPRedirect checks that an answer leads to the tenant's provider, and returns what that is asked.
+// wantIdPRedirect checks that the response redirects to the tenant's identity provider, and returns the query
+// parameters of the redirect.
 func (x *tenant) wantIdPRedirect(a reply) url.Values {
 	x.env.t.Helper()
 	location := a.header.Get("Location")
@@ -67,13 +69,14 @@ func (x *tenant) wantIdPRedirect(a reply) url.Values {
 	return mustURL(x.env.t, location).Query()
 }
 
-// signInAndFollow signs somebody in at the provider that an answer leads to, and goes on from there.
+// signInAndFollow signs a user in at the identity provider that the response redirects to, and then follows redirects
+// within our own site.
 func (s *appEnv) signInAndFollow(b *oidctest.Browser, a reply, email string) reply {
 	s.testEnv.t.Helper()
 	return s.followLocalRedirects(b, s.get(b, s.authenticateAtIdP(b, a.header.Get("Location"), email)))
 }
 
-// wantCodeFor checks that the application gets a code for this person.
+// wantCodeFor checks that the response gives the application a code for the user with the given email address.
 func (s *appEnv) wantCodeFor(a reply, email string) {
 	s.testEnv.t.Helper()
 	access, _ := s.redeemCode(s.appCallbackParams(a).Get("code"))
@@ -82,7 +85,7 @@ func (s *appEnv) wantCodeFor(a reply, email string) {
 	}
 }
 
-// wantPageContaining checks that an answer is a page with these texts.
+// wantPageContaining checks that the response is a page that contains all of the given strings.
 func (s *appEnv) wantPageContaining(page reply, texts ...string) {
 	s.testEnv.t.Helper()
 	for _, text := range texts {
@@ -98,7 +101,7 @@ func (s *appEnv) addGlobexTenant() *tenant {
 	return globex
 }
 
-// moveToOtherRegion takes the organization to the other region.
+// moveToOtherRegion records that the organization has moved to the other region.
 func (x *tenant) moveToOtherRegion() {
 	x.env.t.Helper()
 	x.propose(&command.StepMove{To: directory.MoveRequested, Destination: directory.Cluster{ID: "cluster-eu", Region: x.env.parts.Regions[1]}})
@@ -107,7 +110,8 @@ func (x *tenant) moveToOtherRegion() {
 	x.propose(&command.StepMove{To: directory.MoveLeft, Slug: x.slug})
 }
 
-// With an address or an organization, no page of ours comes between the application and the provider.
+// If the application passes an email address or an organization, the browser goes directly to the identity provider
+// without seeing any of our pages.
 func TestDirectSignIn_skipsSignInPage(t *testing.T) {
 	t.Parallel()
 	s := newAppEnv(t, false)
@@ -132,7 +136,8 @@ func TestDirectSignIn_skipsSignInPage(t *testing.T) {
 	}
 }
 
-// Where a name fits two organizations, the id wins over the reference id, and that over slug and domain.
+// If the organization parameter matches two organizations, an ID takes precedence over a reference ID, and a reference
+// ID over a slug or domain.
 func TestDirectSignIn_prefersIDOverReferenceIDOverSlug(t *testing.T) {
 	t.Parallel()
 	s := newAppEnv(t, false)
@@ -143,7 +148,7 @@ func TestDirectSignIn_prefersIDOverReferenceIDOverSlug(t *testing.T) {
 	}{
 		{"Customer 7/ä", "Customer 7/ä", globex},
 		{"acme", "acme", globex},
-		{"acme", "ACME", s.tenant}, // reference ids are exact
+		{"acme", "ACME", s.tenant}, // reference IDs are case-sensitive
 		{"acme.example", "acme.example", globex},
 		{string(s.tenant.id), string(s.tenant.id), s.tenant},
 	} {
@@ -152,7 +157,8 @@ func TestDirectSignIn_prefersIDOverReferenceIDOverSlug(t *testing.T) {
 	}
 }
 
-// Of several connections a domain picks one. Where there is a choice left, the person gets a page.
+// If an organization has several connections, the domain selects one. If the choice is still ambiguous, the user sees a
+// sign-in page.
 func TestDirectSignIn_showsPageIfAmbiguous(t *testing.T) {
 	t.Parallel()
 	s := newAppEnv(t, false)
@@ -171,7 +177,7 @@ func TestDirectSignIn_showsPageIfAmbiguous(t *testing.T) {
 	s.wantPageContaining(s.requestAuthorization(s.browser(), "login_hint", globexUserEmail), "Work e-mail")
 }
 
-// What leads nowhere ends on the sign-in page, from which the person can still reach the application.
+// An unknown login hint or organization leads to the sign-in page, from which the user can still reach the application.
 func TestDirectSignIn_fallsBackToSignInPage(t *testing.T) {
 	t.Parallel()
 	s := newAppEnv(t, false)
@@ -193,7 +199,7 @@ func TestDirectSignIn_fallsBackToSignInPage(t *testing.T) {
 	}
 }
 
-// A connection that is disabled while the browser is on its way does not lose the request.
+// The application's request is not lost if the connection is disabled while the browser is being redirected.
 func TestDirectSignIn_keepsRequestIfConnectionIsDisabled(t *testing.T) {
 	t.Parallel()
 	s := newAppEnv(t, false)
@@ -205,7 +211,8 @@ func TestDirectSignIn_keepsRequestIfConnectionIsDisabled(t *testing.T) {
 	}
 }
 
-// A browser that comes back from the provider without a session is not sent there again and again.
+// A browser that returns from the identity provider without a session is not redirected there again, which would cause
+// a loop.
 func TestDirectSignIn_redirectsOnlyOnceWithoutSession(t *testing.T) {
 	t.Parallel()
 	s := newAppEnv(t, false)
@@ -232,7 +239,7 @@ func TestAccountChoice_appearsIfHintNamesAnotherUser(t *testing.T) {
 	}
 
 	a := s.clickLink(b, page, "Sign in as "+colleagueEmail)
-	if query := s.wantIdPRedirect(a); query.Get("login_hint") != colleagueEmail || query.Get("prompt") != "login" { // it would answer with Rosa
+	if query := s.wantIdPRedirect(a); query.Get("login_hint") != colleagueEmail || query.Get("prompt") != "login" { // without prompt=login, the IdP would return Rosa
 		t.Errorf("the provider is asked with %v", query)
 	}
 	s.wantCodeFor(s.signInAndFollow(b, a, colleagueEmail), colleagueEmail)
@@ -241,7 +248,8 @@ func TestAccountChoice_appearsIfHintNamesAnotherUser(t *testing.T) {
 	}
 }
 
-// The provider may return whom it likes. Each time the person is asked, and nothing goes on by itself.
+// The identity provider may return a different user than the one in the hint. The user is then asked which account to
+// use, every time, and the sign-in never continues automatically.
 func TestAccountChoice_appearsIfIdPReturnsAnotherUser(t *testing.T) {
 	t.Parallel()
 	s := newAppEnv(t, false)
@@ -251,7 +259,7 @@ func TestAccountChoice_appearsIfIdPReturnsAnotherUser(t *testing.T) {
 	s.wantCodeFor(s.clickLink(b, page, "Continue as "+appUserEmail), appUserEmail)
 }
 
-// An application that names an organization gets nobody of another one, whatever the person does.
+// An application that names an organization never receives a user of another organization, whatever the user does.
 func TestAccountChoice_excludesOtherOrganizations(t *testing.T) {
 	t.Parallel()
 	s := newAppEnv(t, false)
@@ -262,7 +270,7 @@ func TestAccountChoice_excludesOtherOrganizations(t *testing.T) {
 	}
 	pages := []reply{s.requestAuthorization(b, "organization", "globex"), s.requestAuthorization(b, "organization", "globex", "login_hint", appUserEmail)}
 	for _, pairs := range [][]string{{"organization", "globex"}, {"organization", "globex", "prompt", "select_account"}} {
-		other := s.browser() // types an address of Acme's into the form
+		other := s.browser() // this user enters an Acme email address in the form
 		pages = append(pages, s.signInAndFollow(other, s.submitSignInForm(other, s.startPendingRequest(other, pairs...)), appUserEmail))
 	}
 	for _, page := range pages {
@@ -278,7 +286,7 @@ func TestAccountChoice_excludesOtherOrganizations(t *testing.T) {
 	s.wantCodeFor(s.signInAndFollow(b, a, globexUserEmail), globexUserEmail)
 }
 
-// Whoever has a session authenticates again at the provider that they came from, without a page.
+// A user who has a session reauthenticates at the identity provider of that session, without seeing any of our pages.
 func TestDirectSignIn_reauthenticatesAtSameIdP(t *testing.T) {
 	t.Parallel()
 	s := newAppEnv(t, false)
@@ -302,10 +310,11 @@ func TestDirectSignIn_reauthenticatesAtSameIdP(t *testing.T) {
 		}
 		s.checkRecentAuthTime(s.appCallbackParams(s.signInAndFollow(b, a, "bob@sub.example")).Get("code"))
 	}
-	s.wantPageContaining(s.requestAuthorization(b, "prompt", "select_account"), "Work e-mail") // the other account may be anywhere
+	s.wantPageContaining(s.requestAuthorization(b, "prompt", "select_account"), "Work e-mail") // the other account may belong to any organization
 }
 
-// A provider's tile can lead into any application, and nowhere else.
+// A sign-in that starts from a tile on the identity provider's dashboard can end at any registered application, but at
+// no other site.
 func TestInitiate_allowsOnlyApplicationsAsExternalTargets(t *testing.T) {
 	t.Parallel()
 	s := newAppEnv(t, false)
@@ -323,7 +332,8 @@ func TestInitiate_allowsOnlyApplicationsAsExternalTargets(t *testing.T) {
 	}
 }
 
-// The other region is reached through the application, which learns the issuer and nothing about the person.
+// A user who selects another region is sent there through the application, which receives the issuer of that region but
+// nothing about the user.
 func TestRegion_switchesThroughApplication(t *testing.T) {
 	t.Parallel()
 	s := newAppEnv(t, false)
@@ -337,7 +347,7 @@ func TestRegion_switchesThroughApplication(t *testing.T) {
 		t.Errorf("without an initiate_login_uri: %s", location)
 	}
 	s.setInitiateURI(shopLogin, false)
-	for _, candidate := range []string{returnTo, "/login/back/x?app=shop"} { // the second is what a refusal leaves of it
+	for _, candidate := range []string{returnTo, "/login/back/x?app=shop"} { // the second is the return URL after a refused sign-in
 		if location := choose(candidate); location != shopLoginEU {
 			t.Errorf("%.30s: %s", candidate, location)
 		}
@@ -345,7 +355,7 @@ func TestRegion_switchesThroughApplication(t *testing.T) {
 	s.wantPageContaining(s.get(b, "/login/acme?return_to="+url.QueryEscape(returnTo)), `href="`+shopLoginEU+`"`)
 }
 
-// People of an organization that has moved come to the application with their new region.
+// Users of an organization that has moved get a link to the application that names their new region.
 func TestRegion_linksMovedOrganizationToNewRegion(t *testing.T) {
 	t.Parallel()
 	s := newAppEnv(t, false)

@@ -16,8 +16,8 @@ import (
 	"domicile/oidc/apps"
 )
 
-// verifyRoutes is where proxies ask about a request of theirs. They ask with its method, or with GET; Envoy puts its path behind
-// ours.
+// verifyRoutes returns the routes that reverse proxies call to authenticate a request. Proxies use either GET or the
+// method of the original request, and Envoy appends the original path to ours.
 func (a *server) verifyRoutes() []route {
 	var routes []route
 	for _, method := range []string{
@@ -31,7 +31,7 @@ func (a *server) verifyRoutes() []route {
 	return routes
 }
 
-// identityHeaders are apps.Headers as net/http keeps them.
+// identityHeaders contains the names from apps.Headers in canonical form.
 var identityHeaders = func() []string {
 	names := apps.Headers()
 	for i, name := range names {
@@ -40,9 +40,11 @@ var identityHeaders = func() []string {
 	return names
 }()
 
-// handleVerify answers any method at /auth/verify: 200 with who it is, 401 for nobody, 403 for a session that opens no application,
-// 503 when this node cannot know. The session cookie decides alone: neither the path nor a header that a client could have sent.
-// Every identity header is in every answer, so that a proxy that copies them leaves none of a client's.
+// handleVerify handles /auth/verify for any method. It responds with 200 and the user's identity, 401 if no user is
+// signed in, 403 if the session grants no access to applications, or 503 if this node cannot check the session.
+//
+// The result depends only on the session cookie, not on the path or on other headers that a client could set. Every
+// response contains all identity headers, so a proxy that copies them overwrites any values that the client sent.
 func (a *server) handleVerify(c *gin.Context) error {
 	identity, err := a.Apps.Verify(c.Request.Context(), a.sessionToken(c.Request))
 	h := c.Writer.Header()
@@ -61,12 +63,12 @@ func (a *server) handleVerify(c *gin.Context) error {
 	return err
 }
 
-// writeSignInRequired says where signing in begins: in a header for proxies that redirect, and in a page for those that show our answer
-// to the person.
+// writeSignInRequired responds with 401 and the URL that starts a sign-in. The URL is in a header for proxies that
+// redirect, and in an HTML page for proxies that pass our response to the browser.
 func (a *server) writeSignInRequired(c *gin.Context) error {
 	start := a.Apps.StartURL()
 	if rest := strings.TrimPrefix(c.Request.URL.RequestURI(), apps.PathVerify); strings.HasPrefix(rest, "/") {
-		start += "?rd=" + url.QueryEscape(oidc.SanitizeReturnTo(rest)) // of a proxy that puts the path behind ours
+		start += "?rd=" + url.QueryEscape(oidc.SanitizeReturnTo(rest)) // the proxy appended the original path to ours
 	}
 	h := c.Writer.Header()
 	h.Set(apps.HeaderStart, start)
@@ -79,8 +81,8 @@ func (a *server) writeSignInRequired(c *gin.Context) error {
 	return nil
 }
 
-// startProxySignIn answers GET /auth/start: to the sign-in page, and from there back to where rd says: a path, or an address of an
-// application.
+// startProxySignIn handles GET /auth/start. It redirects to the sign-in page if necessary, and then to the target in
+// the rd parameter, which is a path or the URL of an application.
 func (a *server) startProxySignIn(c *gin.Context) error {
 	target, err := a.safeReturnURL(c, parseRedirectTarget(c.Request.URL.RawQuery))
 	if err == nil {
@@ -98,7 +100,8 @@ func (a *server) startProxySignIn(c *gin.Context) error {
 	return redirect(c, pathLogin+"?return_to="+url.QueryEscape(toReturnPath(target)))
 }
 
-// toReturnPath wraps the address of an application in a path of ours that leads there: sign-ins take paths only.
+// toReturnPath wraps the URL of an application in a local path that redirects to it, because a sign-in can return only
+// to a path.
 func toReturnPath(target string) string {
 	if strings.HasPrefix(target, "/") {
 		return target
@@ -106,7 +109,7 @@ func toReturnPath(target string) string {
 	return apps.PathStart + "?to=" + base64.RawURLEncoding.EncodeToString([]byte(target))
 }
 
-// safeReturnURL returns where to go back to; "/" for what is not certain to be ours or an application's.
+// safeReturnURL returns address if it is a local path or belongs to a registered application. Otherwise it returns "/".
 func (a *server) safeReturnURL(c *gin.Context, address string) (string, error) {
 	if strings.HasPrefix(address, "/") {
 		return oidc.SanitizeReturnTo(address), nil
@@ -118,8 +121,9 @@ func (a *server) safeReturnURL(c *gin.Context, address string) (string, error) {
 	return address, err
 }
 
-// parseRedirectTarget reads rd, or to, which is rd as this page itself hands it on. Proxies that cannot escape put the address of a request
-// behind rd= as it is: then all of the rest is meant, ampersands included.
+// parseRedirectTarget returns the target in the query parameter "rd", or in "to", which is the encoded form that
+// toReturnPath generates. Some proxies cannot escape the URL and append it to "rd=" as is. In that case the target is
+// the rest of the query, including any ampersands.
 func parseRedirectTarget(query string) string {
 	if raw, ok := strings.CutPrefix(query, "rd="); ok {
 		if strings.HasPrefix(raw, "/") || strings.Contains(raw, "://") {

@@ -14,12 +14,13 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// proxyMethods that a proxy may ask with.
+// proxyMethods lists the HTTP methods that a proxy may use for a forward-auth request.
 var proxyMethods = []string{
 	http.MethodGet, http.MethodHead, http.MethodPost, http.MethodPut, http.MethodPatch, http.MethodDelete, http.MethodOptions,
 }
 
-// checkIdentity checks that an answer has every identity header once, and these values.
+// checkIdentity checks that the response has each identity header exactly once, and that it names the given user and
+// role.
 func (s *appEnv) checkIdentity(a reply, user, role string) {
 	s.testEnv.t.Helper()
 	for _, name := range apps.Headers() {
@@ -33,7 +34,8 @@ func (s *appEnv) checkIdentity(a reply, user, role string) {
 	}
 }
 
-// TestForwardAuth_identifiesUserForEveryMethod: a proxy learns who it is, whatever the method; 503 when the node cannot know.
+// The forward-auth endpoint identifies the user for every HTTP method. It returns 503 if the node is cut off from the
+// cluster.
 func TestForwardAuth_identifiesUserForEveryMethod(t *testing.T) {
 	s := newAppEnv(t, false)
 	b := s.newSignedInBrowser(appUserEmail)
@@ -68,7 +70,7 @@ func TestForwardAuth_identifiesUserForEveryMethod(t *testing.T) {
 	}
 }
 
-// TestForwardAuth_rejectsBreakGlassSession: an emergency session opens no application, whichever way it asks.
+// A break-glass session gives no access to an application, through either forward auth or OpenID Connect.
 func TestForwardAuth_rejectsBreakGlassSession(t *testing.T) {
 	s := newAppEnv(t, false)
 	s.setBreakGlass("fire@acme.example")
@@ -83,7 +85,7 @@ func TestForwardAuth_rejectsBreakGlassSession(t *testing.T) {
 	}
 }
 
-// newBreakGlassBrowser returns the browser of a break-glass address that has signed in.
+// newBreakGlassBrowser returns a browser that is signed in with the given break-glass address.
 func (s *appEnv) newBreakGlassBrowser(address string) *oidctest.Browser {
 	s.testEnv.t.Helper()
 	token, _ := s.signInLocal(s.tenant.id, address, "root")
@@ -92,9 +94,9 @@ func (s *appEnv) newBreakGlassBrowser(address string) *oidctest.Browser {
 	return b
 }
 
-// TestAttack50_forwardAuthIgnoresSpoofedInput: nothing that a client sends besides the session cookie makes a difference: no header that a proxy or a
-// probe might send, no path, no query. The answer replaces every identity header, so a proxy that copies it hands on none of a
-// client's.
+// Only the session cookie affects the forward-auth result. The path, the query, and headers that a proxy or health
+// check might send are ignored. The response sets every identity header, so a proxy that copies them overwrites any
+// that the client sent.
 func TestAttack50_forwardAuthIgnoresSpoofedInput(t *testing.T) {
 	s := newAppEnv(t, false)
 	spoofs := map[string][]string{
@@ -153,7 +155,8 @@ func TestAttack50_forwardAuthIgnoresSpoofedInput(t *testing.T) {
 	s.checkHeadersBehindProxy()
 }
 
-// checkSpoofedCookies: of the cookies only that with the session's full name counts.
+// checkSpoofedCookies checks that the session token is accepted only in a cookie with the exact name of the session
+// cookie.
 func (s *appEnv) checkSpoofedCookies() {
 	s.testEnv.t.Helper()
 	b := s.newSignedInBrowser(appUserEmail)
@@ -172,7 +175,8 @@ func (s *appEnv) checkSpoofedCookies() {
 	}
 }
 
-// checkHeadersBehindProxy: what reaches an application behind a proxy that copies our headers, as those of deploy/examples do.
+// checkHeadersBehindProxy checks which headers reach an application behind a proxy that copies our identity headers, as
+// the proxies in deploy/examples do.
 func (s *appEnv) checkHeadersBehindProxy() {
 	s.testEnv.t.Helper()
 	var received http.Header
@@ -216,14 +220,15 @@ func (s *appEnv) checkHeadersBehindProxy() {
 	}
 }
 
-// TestForwardAuth_redirectsOnlyToTrustedURLs: signing in ends where the person wanted to go, if that is ours or an application's, and else at home.
+// After sign-in, the user is redirected to the requested URL if it belongs to us or to a registered application, and to
+// the home page otherwise.
 func TestForwardAuth_redirectsOnlyToTrustedURLs(t *testing.T) {
 	s := newAppEnv(t, false)
 	signedIn := s.newSignedInBrowser(appUserEmail)
 	long := "https://shop.example/" + strings.Repeat("x", 600)
 	for rd, want := range map[string]string{
 		"rd=/app/x":                                   "/app/x",
-		"rd=/app/x?a=1&b=2":                           "/app/x?a=1&b=2", // as nginx has it
+		"rd=/app/x?a=1&b=2":                           "/app/x?a=1&b=2", // unescaped, as nginx sends it
 		"rd=%2Fapp%2Fx%3Fa%3D1%26b%3D2":               "/app/x?a=1&b=2",
 		"rd=https://shop.example/y?a=1&b":             "https://shop.example/y?a=1&b",
 		"rd=" + url.QueryEscape(long):                 long,
@@ -267,7 +272,8 @@ func TestForwardAuth_redirectsOnlyToTrustedURLs(t *testing.T) {
 	}
 }
 
-// finalRedirectTarget follows redirects among our own pages, and returns the last address.
+// finalRedirectTarget follows the intermediate redirects at the end of a sign-in, and returns the URL that they lead
+// to.
 func (s *appEnv) finalRedirectTarget(b *oidctest.Browser, address string) string {
 	s.testEnv.t.Helper()
 	for range 5 {

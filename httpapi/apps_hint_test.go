@@ -11,7 +11,8 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// openAnonymousLogoutPage opens a logout request, checks that the question names nobody, and returns its form.
+// openAnonymousLogoutPage sends a logout request, checks that the confirmation page does not identify the user, and
+// returns the page's hidden form fields.
 func (s *appEnv) openAnonymousLogoutPage(b *oidctest.Browser, hint string) url.Values {
 	s.testEnv.t.Helper()
 	a := s.get(b, appLogoutPath(hint))
@@ -33,7 +34,7 @@ func TestApps_logoutWithoutCookieEndsHintedSession(t *testing.T) {
 	s := newAppEnv(t, false)
 	phone, laptop, cookieless := s.newSignedInBrowser(appUserEmail), s.newSignedInBrowser(appUserEmail), s.browser()
 	_, hint := s.redeemCode(s.obtainCode(phone))
-	s.ledger.Advance(10 * time.Minute) // The hint has expired, the session has not.
+	s.ledger.Advance(10 * time.Minute) // The ID token hint has expired, but the session has not.
 	access, _ := s.redeemCode(s.obtainCode(phone))
 	form := s.openAnonymousLogoutPage(cookieless, hint)
 	for name, header := range map[string][]string{
@@ -55,7 +56,7 @@ func TestApps_logoutWithoutCookieEndsHintedSession(t *testing.T) {
 	if a := s.doFromBackend(http.MethodGet, apps.PathUserinfo, nil, "Authorization", "Bearer "+access); a.status != http.StatusUnauthorized {
 		t.Errorf("userinfo after the logout: %d", a.status)
 	}
-	s.wantPostLogoutRedirect(s.get(cookieless, appLogoutPath(hint))) // There is nothing left to ask about.
+	s.wantPostLogoutRedirect(s.get(cookieless, appLogoutPath(hint))) // The session has ended, so no confirmation is needed.
 }
 
 func TestApps_logoutKeepsAnotherUsersSession(t *testing.T) {

@@ -11,7 +11,8 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// newAppLogoutEnv is a shop whose provider takes people back, a browser in it, and its ID token.
+// newAppLogoutEnv returns an appEnv whose identity provider redirects back after a logout, a signed-in browser, and an
+// ID token for that browser's session.
 func newAppLogoutEnv(t *testing.T) (s *appEnv, b *oidctest.Browser, hint string) {
 	t.Helper()
 	s = newAppEnv(t, false)
@@ -21,14 +22,16 @@ func newAppLogoutEnv(t *testing.T) (s *appEnv, b *oidctest.Browser, hint string)
 	return s, b, hint
 }
 
-// appLogoutPath is the path of a logout request with a place to go to, but for the pairs.
+// appLogoutPath returns the path of a logout request that has a post-logout redirect URI. The name-value pairs override
+// its parameters.
 func appLogoutPath(hint string, pairs ...string) string {
 	return apps.PathLogout + "?" + withOverrides(url.Values{
 		"id_token_hint": {hint}, "post_logout_redirect_uri": {shopLogoutURI}, "state": {"a&b"},
 	}, pairs...).Encode()
 }
 
-// wantIdPLogoutRedirect checks that an answer leads to the provider's logout, with the session over here on both nodes.
+// wantIdPLogoutRedirect checks that the response redirects to the identity provider's logout endpoint, and that the
+// browser's session has ended on both nodes. It returns the redirect URL.
 func (s *appEnv) wantIdPLogoutRedirect(b *oidctest.Browser, a reply) *url.URL {
 	s.testEnv.t.Helper()
 	location := mustURL(s.testEnv.t, a.header.Get("Location"))
@@ -42,7 +45,8 @@ func (s *appEnv) wantIdPLogoutRedirect(b *oidctest.Browser, a reply) *url.URL {
 	return location
 }
 
-// completeIdPLogout walks the provider's logout, and returns what the browser is answered when it is back.
+// completeIdPLogout signs out at the identity provider, follows its redirect back to the second node, and returns that
+// node's response.
 func (s *appEnv) completeIdPLogout(b *oidctest.Browser, logoutURL *url.URL) reply {
 	s.testEnv.t.Helper()
 	b.StopAt = func(u *url.URL) bool { return u.Path == directory.PathSignedOut }
@@ -56,8 +60,8 @@ func (s *appEnv) completeIdPLogout(b *oidctest.Browser, logoutURL *url.URL) repl
 	return s.get(b, resp.Header.Get("Location"))
 }
 
-// TestApps_logoutContinuesAtIdP: a logout that an application begins goes on to the provider, and comes back, at any node, to the
-// application with its state.
+// A logout that an application starts continues at the identity provider. The browser may come back to any node, which
+// redirects it to the application with the original state parameter.
 func TestApps_logoutContinuesAtIdP(t *testing.T) {
 	s, b, hint := newAppLogoutEnv(t)
 	a := s.completeIdPLogout(b, s.wantIdPLogoutRedirect(b, s.get(b, appLogoutPath(hint))))
@@ -69,14 +73,15 @@ func TestApps_logoutContinuesAtIdP(t *testing.T) {
 			t.Errorf("cookies are left: %v", left)
 		}
 	}
-	// The provider's own session is over: it asks for the password.
+	// The session at the identity provider has ended too, so it asks for the password.
 	idpURL, _ := s.startSignIn(b, url.Values{"email": {appUserEmail}})
 	if page, _, err := b.SignIn(t.Context(), idpURL, appUserEmail, "wrong"); err != nil || page.StatusCode != http.StatusUnauthorized {
 		t.Errorf("the provider answers %v, %v", page, err)
 	}
 }
 
-// TestApps_confirmedLogoutContinuesAtIdP: so does one that the person confirms; and without an address of the application it ends here.
+// A logout that the user confirms also continues at the identity provider. Without a post-logout redirect URI, it ends
+// on our signed-out page.
 func TestApps_confirmedLogoutContinuesAtIdP(t *testing.T) {
 	s, b, _ := newAppLogoutEnv(t)
 	form := url.Values{"confirm": {"yes"}, "client_id": {"shop"}, "post_logout_redirect_uri": {shopLogoutURI}}
@@ -91,8 +96,8 @@ func TestApps_confirmedLogoutContinuesAtIdP(t *testing.T) {
 	}
 }
 
-// TestApps_logoutValidatesReturnFromIdP: a provider that leaves our state out is no obstacle; the state of another logout, a cookie that is not
-// ours, and one that is left from before lead nowhere.
+// The browser returns to the application even if the identity provider omits our state parameter. It is not redirected
+// if the state belongs to another logout, or if the cookie is forged or left over from an earlier logout.
 func TestApps_logoutValidatesReturnFromIdP(t *testing.T) {
 	t.Run("no state", func(t *testing.T) {
 		s, b, hint := newAppLogoutEnv(t)
@@ -120,7 +125,7 @@ func TestApps_logoutValidatesReturnFromIdP(t *testing.T) {
 	})
 	t.Run("left from before", func(t *testing.T) {
 		s, b, hint := newAppLogoutEnv(t)
-		s.wantIdPLogoutRedirect(b, s.get(b, appLogoutPath(hint))) // and never comes back
+		s.wantIdPLogoutRedirect(b, s.get(b, appLogoutPath(hint))) // the browser never returns from this logout
 		idpURL, _ := s.startSignIn(b, url.Values{"email": {appUserEmail}})
 		if a := s.get(b, s.authenticateAtIdP(b, idpURL, appUserEmail)); a.status != http.StatusSeeOther {
 			t.Fatalf("the next sign-in: %d", a.status)
@@ -132,8 +137,8 @@ func TestApps_logoutValidatesReturnFromIdP(t *testing.T) {
 	})
 }
 
-// TestApps_logoutSkipsIdPIfUnavailable: where the provider has no logout, or cannot be asked, the browser goes to the application at
-// once; so does one whose way there fits no cookie.
+// The browser is redirected directly to the application if the identity provider has no logout endpoint or is
+// unreachable, or if the return URL is too long for a cookie.
 func TestApps_logoutSkipsIdPIfUnavailable(t *testing.T) {
 	wantDirectRedirect := func(s *appEnv, b *oidctest.Browser, hint string) {
 		t.Helper()
@@ -151,7 +156,7 @@ func TestApps_logoutSkipsIdPIfUnavailable(t *testing.T) {
 
 	s, b, hint = newAppLogoutEnv(t)
 	s.provider.Close()
-	s.nodes[0] = s.newNode() // it has no document yet
+	s.nodes[0] = s.newNode() // a new node has not fetched the discovery document yet
 	wantDirectRedirect(s, b, hint)
 
 	s, b, hint = newAppLogoutEnv(t)

@@ -19,7 +19,7 @@ const (
 	desktopCallback = "http://127.0.0.1:51004/callback"
 )
 
-// registerNative registers a public application for telephones and desks, with all that it can choose.
+// registerNative registers a public application for phones and desktops that uses RS256 and refresh tokens.
 func (s *appEnv) registerNative() {
 	s.testEnv.t.Helper()
 	uris := []string{phoneCallback, "http://127.0.0.1/callback"}
@@ -28,8 +28,8 @@ func (s *appEnv) registerNative() {
 	}})
 }
 
-// The stock libraries of an application on somebody's device sign in, take RS256 alone, and refresh on two nodes in turn until the
-// person leaves.
+// A native application that uses the unmodified go-oidc and oauth2 libraries, and accepts only RS256, can sign a user
+// in. It can refresh tokens on either node until the user is deactivated.
 func TestApps_nativeClientSignsInAndRefreshes(t *testing.T) {
 	t.Parallel()
 	s := newAppEnv(t, false)
@@ -74,7 +74,8 @@ func TestApps_nativeClientSignsInAndRefreshes(t *testing.T) {
 	}
 }
 
-// Forms may lead to an application on a device, once there is one, and no page has a link that a browser cannot follow.
+// Once a native application is registered, the Content Security Policy allows forms to redirect to it. No page may
+// contain a link that a browser cannot follow.
 func TestApps_nativeClientRelaxesFormActionPolicy(t *testing.T) {
 	t.Parallel()
 	s := newAppEnv(t, false)

@@ -23,16 +23,18 @@ const (
 	fieldConfirm = "confirm"
 	resumePath   = apps.PathAuthorize + "?" + fieldResume + "="
 
-	// requestCookie is where v0.2 keeps an application's request, of which the address has a short name only. While a region is
-	// upgraded people go from node to node.
+	// requestCookie is the prefix of the cookies in which v0.2 stores an application's request, with only a short name
+	// in the URL. This format is still needed during an upgrade, when a browser may reach nodes of both releases.
 	requestCookie  = "domicile_request_"
 	maxRequestName = 16
 
-	// postLogoutCookie holds where an application wants a browser that is being signed out at its provider.
+	// postLogoutCookie stores an application's post-logout redirect URL while the user signs out at the identity
+	// provider.
 	postLogoutCookie = "domicile_goodbye"
 )
 
-// authorizeApp answers GET /oidc/authorize: to the application with an answer, or first to the sign-in page.
+// authorizeApp handles GET /oidc/authorize. It redirects to the application with the authorization response, or to the
+// sign-in page if the user must sign in first.
 func (a *server) authorizeApp(c *gin.Context) error {
 	values, err := url.ParseQuery(c.Request.URL.RawQuery)
 	if err != nil {
@@ -45,7 +47,7 @@ func (a *server) authorizeApp(c *gin.Context) error {
 	return a.continueAuthorization(c, next, err)
 }
 
-// resumeAuthorization goes on with a request that waited, or gives it up.
+// resumeAuthorization resumes or abandons a pending authorization request.
 func (a *server) resumeAuthorization(c *gin.Context, pending string, abandon bool) error {
 	pending = a.pendingRequest(c, pending)
 	if abandon {
@@ -55,7 +57,8 @@ func (a *server) resumeAuthorization(c *gin.Context, pending string, abandon boo
 	return a.continueAuthorization(c, next, err)
 }
 
-// continueAuthorization takes the browser to the application, or to a sign-in and back to the request.
+// continueAuthorization takes the next step of an authorization request. It redirects to the application, shows the
+// account chooser, or starts a sign-in that returns to the request.
 func (a *server) continueAuthorization(c *gin.Context, next apps.AuthorizeResult, err error) error {
 	switch {
 	case err != nil:
@@ -68,7 +71,8 @@ func (a *server) continueAuthorization(c *gin.Context, next apps.AuthorizeResult
 	return redirect(c, a.signInURL(next.Target, a.resumeURL(c, next.Request)))
 }
 
-// resumeURL is the address at which a request goes on.
+// resumeURL returns the URL that resumes a sealed authorization request. While v0.2 nodes may still be running, it
+// stores the request in a cookie.
 func (a *server) resumeURL(c *gin.Context, request string) string {
 	if !a.Apps.IsUpgrading(c.Request.Context()) {
 		return resumePath + request
@@ -78,7 +82,8 @@ func (a *server) resumeURL(c *gin.Context, request string) string {
 	return resumePath + name
 }
 
-// pendingRequest returns an application's request of which an address has the whole or, from v0.2, the name.
+// pendingRequest returns the sealed authorization request for the value of the resume parameter. The value is either
+// the request itself or, in the v0.2 format, the name of the cookie that holds it.
 func (a *server) pendingRequest(c *gin.Context, text string) string {
 	if len(text) > maxRequestName {
 		return text
@@ -86,8 +91,8 @@ func (a *server) pendingRequest(c *gin.Context, text string) string {
 	return cookieValue(c.Request, a.cookieName(requestCookie+text))
 }
 
-// redirectPostToGet makes a GET of a POST that another site may send (OpenID Connect Core §3.1.2.1, RP-Initiated Logout §2): a browser
-// brings its session cookie only to the former.
+// redirectPostToGet returns a handler that redirects a possibly cross-site POST to an equivalent GET of path (OpenID
+// Connect Core §3.1.2.1, RP-Initiated Logout §2). Browsers do not send the session cookie with a cross-site POST.
 func (a *server) redirectPostToGet(path string) handler {
 	return func(c *gin.Context) error {
 		if err := c.Request.ParseForm(); err != nil || len(c.Request.PostForm.Encode()) > maxRedirectQuery {
@@ -97,9 +102,9 @@ func (a *server) redirectPostToGet(path string) handler {
 	}
 }
 
-const maxRedirectQuery = 16 << 10 // bytes, half of what a request's head may have
+const maxRedirectQuery = 16 << 10 // in bytes; half of the size limit for request headers
 
-// redirectExternal sends the browser to an application.
+// redirectExternal redirects the browser to location, which may be on another site, such as an application.
 func redirectExternal(c *gin.Context, location string) error {
 	c.Writer.Header().Set("Location", location)
 	c.Writer.WriteHeader(http.StatusSeeOther)
@@ -107,8 +112,8 @@ func redirectExternal(c *gin.Context, location string) error {
 	return nil
 }
 
-// handleAppError takes an error to the application where that is known to be its own address, and else to the person (RFC 6749
-// §4.1.2.1).
+// handleAppError redirects an error to the application if the redirect URI is known to belong to it. Otherwise it shows
+// the error to the user (RFC 6749 §4.1.2.1).
 func (a *server) handleAppError(c *gin.Context, err error) error {
 	authErr, ok := errors.AsType[*authserver.Error](err)
 	if !ok {
@@ -129,8 +134,8 @@ func (a *server) handleAppError(c *gin.Context, err error) error {
 	})
 }
 
-// getAppLogout answers GET /oidc/logout: it ends the session where an ID token of that session confirms the wish, and asks
-// otherwise.
+// getAppLogout handles GET /oidc/logout. It ends the session if the request includes an ID token of that session, and
+// otherwise asks the user to confirm.
 func (a *server) getAppLogout(c *gin.Context) error {
 	values, err := url.ParseQuery(c.Request.URL.RawQuery)
 	if err != nil {
@@ -144,7 +149,7 @@ func (a *server) getAppLogout(c *gin.Context) error {
 		return a.signOut(c, logout)
 	}
 	if !logout.OtherSession {
-		_, _ = a.currentUser(c) // whose brand the page has
+		_, _ = a.currentUser(c) // selects the brand of the page
 	}
 	page := ui.LeaveApplication{
 		Frame: a.frame("Sign out"), Name: logout.DisplayName, Application: logout.Application, Elsewhere: logout.OtherSession, Action: apps.PathLogout,
@@ -161,7 +166,8 @@ func (a *server) getAppLogout(c *gin.Context) error {
 	return a.render(c, http.StatusOK, page)
 }
 
-// postAppLogout answers POST /oidc/logout: the answer to our question, or an application's request as a form.
+// postAppLogout handles POST /oidc/logout. The form is either the user's confirmation or a logout request from an
+// application.
 func (a *server) postAppLogout(c *gin.Context) error {
 	if err := c.Request.ParseForm(); err != nil || !c.Request.PostForm.Has(fieldConfirm) {
 		return a.redirectPostToGet(apps.PathLogout)(c)
@@ -178,14 +184,15 @@ func (a *server) postAppLogout(c *gin.Context) error {
 	case logout.Location != "":
 		return redirectExternal(c, logout.Location)
 	}
-	// The usual page would say that this browser is signed out, although it may have another person's session.
+	// The usual page would claim that this browser is signed out, but it may still have another user's session.
 	return a.render(c, http.StatusOK, ui.Message{
 		Frame: a.frame("Signed out"), Tone: ui.ToneCalm, Heading: "The application’s session has ended",
 		Text: "Anybody who is signed in to this browser stays signed in.", Action: "Your applications", Link: "/",
 	})
 }
 
-// postLogoutURL returns where an application wants a browser that is back from its provider's logout; empty: nowhere.
+// postLogoutURL returns the application URL to redirect to when the browser returns from the identity provider's
+// logout, or "" if there is none.
 func (a *server) postLogoutURL(c *gin.Context) string {
 	value := cookieValue(c.Request, a.cookieName(postLogoutCookie))
 	if value == "" || a.Apps == nil {

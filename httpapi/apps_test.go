@@ -20,7 +20,7 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// newStandardClient returns the stock libraries of an application, as they come.
+// newStandardClient sets up an application that uses the unmodified go-oidc and oauth2 libraries.
 func (s *appEnv) newStandardClient(style oauth2.AuthStyle) (context.Context, *oidc.Provider, *oauth2.Config) {
 	s.testEnv.t.Helper()
 	ctx := oidc.ClientContext(s.testEnv.t.Context(), s.server.Client())
@@ -36,8 +36,9 @@ func (s *appEnv) newStandardClient(style oauth2.AuthStyle) (context.Context, *oi
 	}
 }
 
-// TestApps_worksWithStandardClientLibraries: the stock libraries sign somebody in, who first has to sign in to the region, on two nodes in turn; they
-// check the ID token with the published keys, and ask userinfo.
+// An application that uses the unmodified go-oidc and oauth2 libraries can sign in a user who has no session yet, with
+// requests alternating between two nodes. It verifies the ID token with the published keys and calls the userinfo
+// endpoint.
 func TestApps_worksWithStandardClientLibraries(t *testing.T) {
 	for name, style := range map[string]oauth2.AuthStyle{"basic": oauth2.AuthStyleInHeader, "post": oauth2.AuthStyleInParams} {
 		t.Run(name, func(t *testing.T) {
@@ -84,7 +85,7 @@ func TestApps_worksWithStandardClientLibraries(t *testing.T) {
 	}
 }
 
-// TestApps_advertisedEndpointsExist: what is announced is there, and scripts of other sites may read it.
+// Every endpoint in the discovery document exists, and scripts on other sites may read the document.
 func TestApps_advertisedEndpointsExist(t *testing.T) {
 	s := newAppEnv(t, false)
 	a := s.doFromBackend(http.MethodGet, apps.PathMetadata, nil)
@@ -110,13 +111,13 @@ func TestApps_advertisedEndpointsExist(t *testing.T) {
 			t.Errorf("%s: %d %v", path, a.status, a.header)
 		}
 	}
-	// The authorization server for identity providers is another issuer.
+	// The authorization server for identity providers is a separate issuer.
 	if other := s.doFromBackend(http.MethodGet, "/.well-known/oauth-authorization-server", nil); strings.Contains(other.body, "/oidc") {
 		t.Errorf("the issuers meet: %s", other.body)
 	}
 }
 
-// TestApps_codeIsRedeemedOnceAcrossNodes: a code buys once in the region.
+// An authorization code can be redeemed only once, even by concurrent requests to different nodes.
 func TestApps_codeIsRedeemedOnceAcrossNodes(t *testing.T) {
 	s := newAppEnv(t, false)
 	code := s.obtainCode(s.newSignedInBrowser(appUserEmail))
@@ -138,7 +139,7 @@ func TestApps_codeIsRedeemedOnceAcrossNodes(t *testing.T) {
 	}
 }
 
-// TestApps_tokenEndpointReturnsOAuthErrors: errors are those of RFC 6749 §5.2, in JSON, and kept by nobody.
+// The token endpoint returns the JSON errors of RFC 6749 §5.2, and forbids caching them.
 func TestApps_tokenEndpointReturnsOAuthErrors(t *testing.T) {
 	s := newAppEnv(t, false)
 	b := s.newSignedInBrowser(appUserEmail)
@@ -186,14 +187,14 @@ func TestApps_tokenEndpointReturnsOAuthErrors(t *testing.T) {
 	}
 }
 
-// redeemedCode returns a code that was used.
+// redeemedCode returns an authorization code that has already been redeemed.
 func (s *appEnv) redeemedCode(b *oidctest.Browser) string {
 	code := s.obtainCode(b)
 	s.redeemCode(code)
 	return code
 }
 
-// redeemCode returns the access token and the ID token for a code.
+// redeemCode exchanges an authorization code for an access token and an ID token.
 func (s *appEnv) redeemCode(code string) (access, id string) {
 	s.testEnv.t.Helper()
 	a := s.doFromBackend(http.MethodPost, apps.PathToken, tokenRequestForm(code))
@@ -207,8 +208,8 @@ func (s *appEnv) redeemCode(code string) (access, id string) {
 	return tokens.Access, tokens.ID
 }
 
-// TestApps_deactivationRevokesAccessToken: a leaver's access token ends with the command that deactivates; a node that cannot know
-// answers 503 and never 401.
+// An access token becomes invalid as soon as its user is deactivated. A node that is cut off from the cluster returns
+// 503, never 401.
 func TestApps_deactivationRevokesAccessToken(t *testing.T) {
 	s := newAppEnv(t, false)
 	access, _ := s.redeemCode(s.obtainCode(s.newSignedInBrowser(appUserEmail)))
@@ -236,7 +237,8 @@ func TestApps_deactivationRevokesAccessToken(t *testing.T) {
 	}
 }
 
-// TestApps_showsErrorPageUntilRedirectURIIsValidated: what is wrong before application and address are certain is for the person, in fixed words.
+// Until the application and its redirect URI have been validated, errors are shown to the user on a page with fixed
+// text. Later errors are sent to the application.
 func TestApps_showsErrorPageUntilRedirectURIIsValidated(t *testing.T) {
 	s := newAppEnv(t, false)
 	b := s.newSignedInBrowser(appUserEmail)
@@ -271,7 +273,8 @@ func TestApps_showsErrorPageUntilRedirectURIIsValidated(t *testing.T) {
 	}
 }
 
-// TestApps_redirectsAuthorizePostToGet: a form of another site comes without the session cookie, so it is asked again with GET.
+// A form posted from another site arrives without the session cookie, so the browser is redirected to repeat the
+// request with GET.
 func TestApps_redirectsAuthorizePostToGet(t *testing.T) {
 	s := newAppEnv(t, false)
 	_, query, _ := strings.Cut(s.authorizePath(), "?")
@@ -289,8 +292,8 @@ func TestApps_redirectsAuthorizePostToGet(t *testing.T) {
 	}
 }
 
-// TestApps_logoutRequiresHintOrConfirmation: with an ID token of the session the person is signed out and sent on; without one they are asked, and only our
-// own page may answer.
+// With an ID token for the current session, the user is signed out and redirected right away. Otherwise the user must
+// confirm the logout, and only our own page may post the confirmation.
 func TestApps_logoutRequiresHintOrConfirmation(t *testing.T) {
 	s := newAppEnv(t, false)
 	logoutURL := func(pairs ...string) string {
@@ -329,7 +332,7 @@ func TestApps_logoutRequiresHintOrConfirmation(t *testing.T) {
 	}
 }
 
-// TestApps_publishesNewKeyBeforeUsingIt: an application that keeps the key set for as long as it may never meets a signature that it cannot check.
+// An application that caches the key set for the maximum allowed time never receives a signature that it cannot verify.
 func TestApps_publishesNewKeyBeforeUsingIt(t *testing.T) {
 	s := newAppEnv(t, false)
 	ctx, provider, _ := s.newStandardClient(oauth2.AuthStyleInParams)
@@ -349,14 +352,14 @@ func TestApps_publishesNewKeyBeforeUsingIt(t *testing.T) {
 	if check(provider.Verifier(config)) != old {
 		t.Error("the new key signs at once")
 	}
-	fetched := provider.Verifier(config) // its key set holds both
+	fetched := provider.Verifier(config) // its key set contains both keys
 	s.ledger.Advance(time.Hour + time.Minute)
 	if check(fetched) == old {
 		t.Error("the old key signs still")
 	}
 }
 
-// TestAttack57_applicationFlowsLogNoSensitiveData: no code, token, secret or address of a person is in our logs.
+// The logs contain no authorization code, token, secret or email address.
 func TestAttack57_applicationFlowsLogNoSensitiveData(t *testing.T) {
 	s := newAppEnv(t, false)
 	b := s.newSignedInBrowser(appUserEmail)

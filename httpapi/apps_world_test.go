@@ -23,7 +23,7 @@ const (
 	shopChallenge = "E9Melhoa2OwvFrEMTJguCHaoeK1t8URWbuGJSstw-cM"
 )
 
-// appEnv is a world with an organization, somebody in it, and an application of the operator's.
+// appEnv is a test region with one organization, one user, and a registered application with the client ID "shop".
 type appEnv struct {
 	*testEnv
 	*tenant
@@ -48,13 +48,13 @@ func newAppEnvIn(w *testEnv) *appEnv {
 	return s
 }
 
-// proposeForRegion proposes a command of the region's own.
+// proposeForRegion proposes a command that applies to the region rather than to an organization.
 func (s *appEnv) proposeForRegion(p command.Payload) {
 	s.testEnv.t.Helper()
 	s.ledger.MustApply("", p)
 }
 
-// addSigningKey adds a signing key, as the job of the leader does.
+// addSigningKey adds an ID token signing key, as the leader's background job does.
 func (s *appEnv) addSigningKey() {
 	s.testEnv.t.Helper()
 	expect := ""
@@ -68,7 +68,8 @@ func (s *appEnv) addSigningKey() {
 	s.proposeForRegion(&key)
 }
 
-// registerApp puts an application; an empty secret makes it public. People may go to its front page after they signed out.
+// registerApp creates or replaces an application. An empty secret makes it a public client. Its home page is registered
+// as a post-logout redirect URI.
 func (s *appEnv) registerApp(id directory.ApplicationID, secret, backChannel string, redirects ...string) {
 	s.testEnv.t.Helper()
 	p := &command.PutApplication{
@@ -84,7 +85,7 @@ func (s *appEnv) registerApp(id directory.ApplicationID, secret, backChannel str
 	s.proposeForRegion(p)
 }
 
-// newSignedInBrowser signs somebody in and returns the browser.
+// newSignedInBrowser returns a new browser in which the given user is signed in.
 func (s *appEnv) newSignedInBrowser(email string) *oidctest.Browser {
 	s.testEnv.t.Helper()
 	b := s.browser()
@@ -94,7 +95,8 @@ func (s *appEnv) newSignedInBrowser(email string) *oidctest.Browser {
 	return b
 }
 
-// authorizePath is the path of a good authorization request, but for the pairs; an empty value takes a parameter away.
+// authorizePath returns the path of a valid authorization request. The name-value pairs override its parameters, and an
+// empty value removes a parameter.
 func (s *appEnv) authorizePath(pairs ...string) string {
 	return apps.PathAuthorize + "?" + withOverrides(url.Values{
 		"response_type": {"code"}, "client_id": {string(s.app)}, "redirect_uri": {shopCallback}, "scope": {"openid profile email"},
@@ -112,7 +114,8 @@ func withOverrides(values url.Values, pairs ...string) url.Values {
 	return values
 }
 
-// appCallbackParams checks that an answer sends the browser to the application, and returns what the application is told.
+// appCallbackParams checks that the response redirects to the application's callback, and returns the query parameters
+// of the redirect.
 func (s *appEnv) appCallbackParams(a reply) url.Values {
 	s.testEnv.t.Helper()
 	redirectURI, query, _ := strings.Cut(a.header.Get("Location"), "?")
@@ -135,7 +138,7 @@ func (s *appEnv) obtainCode(b *oidctest.Browser, pairs ...string) string {
 	return code
 }
 
-// tokenRequestForm is a good token request, but for the pairs.
+// tokenRequestForm returns the form of a valid token request. The name-value pairs override its parameters.
 func tokenRequestForm(code string, pairs ...string) url.Values {
 	return withOverrides(url.Values{
 		"grant_type": {"authorization_code"}, "code": {code}, "redirect_uri": {shopCallback}, "code_verifier": {shopVerifier},
@@ -143,13 +146,13 @@ func tokenRequestForm(code string, pairs ...string) url.Values {
 	}, pairs...)
 }
 
-// doFromBackend sends a request as the application's server does: without cookies.
+// doFromBackend sends a request without cookies, as the application's server does.
 func (s *appEnv) doFromBackend(method, path string, form url.Values, header ...string) reply {
 	s.testEnv.t.Helper()
 	return s.do(s.browser(), method, path, form, header...)
 }
 
-// deactivateAppUser is what SCIM does with a leaver.
+// deactivateAppUser deactivates the test user, as SCIM does when an employee leaves.
 func (s *appEnv) deactivateAppUser() {
 	s.testEnv.t.Helper()
 	o, _ := s.ledger.FSM.View().Organization(s.tenant.id)

@@ -19,14 +19,14 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// abusiveResponse is an answer that does not end, or not soon, or that is costly to read.
+// abusiveResponse is an HTTP response that is endless, slow or expensive to parse.
 type abusiveResponse struct {
 	name    string
 	slow    bool
 	handler http.HandlerFunc
 }
 
-// writeRepeated writes text again and again, until it was written so often or nobody listens.
+// writeRepeated writes text the given number of times. It stops at the first write error.
 func writeRepeated(w io.Writer, text string, times int) {
 	for range times {
 		if _, err := io.WriteString(w, text); err != nil {
@@ -35,7 +35,7 @@ func writeRepeated(w io.Writer, text string, times int) {
 	}
 }
 
-// A chunk of 64 KiB, of which a thousand are more than any document is long.
+// chunk is 64 KiB of padding. A thousand chunks exceed the size of any legitimate document.
 var chunk = strings.Repeat("x", 64<<10)
 
 func abusiveResponses() []abusiveResponse {
@@ -74,24 +74,25 @@ func abusiveResponses() []abusiveResponse {
 			for r.Context().Err() == nil {
 				writeRepeated(w, "x", 1)
 				_ = http.NewResponseController(w).Flush()
-				time.Sleep(10 * time.Millisecond) // the attack
+				time.Sleep(10 * time.Millisecond) // this delay is the attack
 			}
 		}},
 	}
 }
 
-// blockUntilDisconnect answers nothing until the client is gone.
+// blockUntilDisconnect blocks until the client disconnects.
 func blockUntilDisconnect(r *http.Request) {
-	_, _ = io.Copy(io.Discard, r.Body) // or its departure is not noticed
+	_, _ = io.Copy(io.Discard, r.Body) // the server detects a disconnect only after the body has been read
 	<-r.Context().Done()
 }
 
-// meteredTransport is the way out of a node. It weighs what is read there, and has less patience with one path than the product.
+// meteredTransport is a node's outbound transport. For one URL path, it counts the response bytes that are read and
+// uses a separate transport, which can have shorter timeouts than in production.
 type meteredTransport struct {
 	normal, forPath http.RoundTripper
 
 	path      atomic.Pointer[string]
-	bytesRead atomic.Int64 // bytes read of answers of the path
+	bytesRead atomic.Int64 // total for all responses from path
 }
 
 func (s *meteredTransport) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -116,8 +117,8 @@ func (w *meteredBody) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// TestAttack41_endlessResponsesAreCutOff: each address of a provider gives answers without end. They are neither read to the end nor waited
-// for, and when the provider has come to its senses, people sign in.
+// Each endpoint of an identity provider in turn sends endless or stalled responses. The node must neither read them to
+// the end nor keep waiting for them. Once the identity provider behaves again, users can sign in.
 func TestAttack41_endlessResponsesAreCutOff(t *testing.T) {
 	t.Parallel()
 	m := newMaliciousIdP(t)
@@ -150,12 +151,12 @@ func TestAttack41_endlessResponsesAreCutOff(t *testing.T) {
 }
 
 const (
-	maxWaitingSignIns, excessSignIns = 64, 8 // so many sign-ins may wait for one provider on a node, and so many come besides
+	maxWaitingSignIns, excessSignIns = 64, 8 // limit of waiting sign-ins per identity provider and node, and how many more the test starts
 	hangTimeout                      = 10 * time.Second
 )
 
-// TestAttack41_slowIdPDoesNotAffectOthers: a provider that lets sign-ins wait, for what a code buys or for its keys, has a number of them
-// waiting and no more, and nobody else's people notice.
+// If an identity provider's token or JWKS endpoint hangs, only a limited number of sign-ins wait for it. Users of other
+// organizations are not affected.
 func TestAttack41_slowIdPDoesNotAffectOthers(t *testing.T) {
 	t.Parallel()
 	for name, fault := range map[string]oidctest.Fault{"code": oidctest.TokenHang, "keys": oidctest.KeysHang} {
@@ -198,7 +199,7 @@ func TestAttack41_slowIdPDoesNotAffectOthers(t *testing.T) {
 			cancel()
 			wg.Wait()
 			acme.configureIdP("")
-			w.ledger.Advance(5 * time.Second) // for which a failure is remembered
+			w.ledger.Advance(5 * time.Second) // wait for the cached failure to expire
 			if done := w.signIn(w.browser(), "alice@acme.example"); done.status != http.StatusSeeOther {
 				t.Errorf("when it answers again: %d %v", done.status, w.logs.last("sign-in refused"))
 			}
@@ -206,7 +207,7 @@ func TestAttack41_slowIdPDoesNotAffectOthers(t *testing.T) {
 	}
 }
 
-// newCallbackRequests begins sign-ins and returns the requests that come back with a code.
+// newCallbackRequests starts n sign-ins and returns their callback requests, which all carry the given code.
 func (x *tenant) newCallbackRequests(ctx context.Context, n int, code string) []*http.Request {
 	callbacks := make([]*http.Request, n)
 	form := url.Values{"organization": {x.slug}}.Encode()

@@ -10,7 +10,7 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// useSharedRedirect moves a tenant to the shared redirect URI.
+// useSharedRedirect switches the tenant's connection to the shared redirect URI.
 func (x *tenant) useSharedRedirect(namesIssuer bool) {
 	x.env.t.Helper()
 	x.settings.SharedRedirect, x.settings.NamesIssuer = true, namesIssuer
@@ -20,17 +20,17 @@ func (x *tenant) useSharedRedirect(namesIssuer bool) {
 	})
 }
 
-// countTokenAndUserinfoCalls is how often a provider was asked with a code or for what a code buys.
+// countTokenAndUserinfoCalls returns the number of requests to the identity provider's token and userinfo endpoints.
 func (x *tenant) countTokenAndUserinfoCalls() int {
 	return x.provider.Count(oidctest.EndpointToken) + x.provider.Count(oidctest.EndpointUserinfo)
 }
 
-// TestAttack15_mixUpAtSharedRedirectURI: acme and evil share the redirect URI. Evil's authorization endpoint sends a victim on to
-// acme's provider, with acme's client id; that one gives a code, and says in its answer who it is. The code belongs to a sign-in
-// with evil, and is sent neither there nor anywhere else.
+// The organizations acme and evil share the redirect URI. Evil's authorization endpoint forwards a victim to acme's
+// identity provider with acme's client ID. That provider returns a code and identifies itself in the iss parameter.
+// Because the sign-in was started with evil, the code must not be sent to evil or anywhere else.
 func TestAttack15_mixUpAtSharedRedirectURI(t *testing.T) {
 	for name, test := range map[string]struct {
-		advertisedIss bool // evil had to name itself when it was connected
+		advertisedIss bool // evil advertised the iss parameter when its connection was created
 		faults        []oidctest.Fault
 	}{
 		"evil announces to name itself": {true, nil},
@@ -58,7 +58,7 @@ func TestAttack15_mixUpAtSharedRedirectURI(t *testing.T) {
 			if acme.countTokenAndUserinfoCalls() != 0 || evil.countTokenAndUserinfoCalls() != 0 {
 				t.Errorf("acme's provider was asked %d times, evil's %d", acme.countTokenAndUserinfoCalls(), evil.countTokenAndUserinfoCalls())
 			}
-			// That was the only thing wrong: acme's people sign in at the same address.
+			// The mix-up was the only problem: acme's users can sign in through the same redirect URI.
 			if done := w.signIn(victim, "alice@acme.example"); done.status != http.StatusSeeOther {
 				t.Errorf("acme's own sign-in: %d %v", done.status, w.logs.last("sign-in refused"))
 			}
@@ -66,8 +66,8 @@ func TestAttack15_mixUpAtSharedRedirectURI(t *testing.T) {
 	}
 }
 
-// TestAttack19_duplicateParametersAreRejected: each parameter that decides something, twice, the second one being the same, another or empty,
-// and once in the query and once in a form.
+// A callback that repeats a significant parameter is rejected, whether the second value is the same, different or
+// empty. This also applies if one value is in the query and the other in the form.
 func TestAttack19_duplicateParametersAreRejected(t *testing.T) {
 	w := newTestEnv(t, false)
 	acme := w.addTenant("acme", "acme.example")
@@ -120,20 +120,21 @@ func TestAttack19_duplicateParametersAreRejected(t *testing.T) {
 	}
 }
 
-// cloneBrowser is another browser with the cookies of one, which a refusal makes it drop.
+// cloneBrowser returns a new browser with a copy of b's cookies. It lets a test reuse cookies that a refused sign-in
+// would delete.
 func (w *testEnv) cloneBrowser(b *oidctest.Browser) *oidctest.Browser {
 	clone := w.browser()
 	clone.SetCookies(w.serverURL(), w.cookies(b, ""))
 	return clone
 }
 
-// plantCookie gives a browser a cookie as a sibling host, or somebody at its keyboard, would.
+// plantCookie sets a cookie in the browser, as a sibling host or an attacker with physical access could.
 func (w *testEnv) plantCookie(b *oidctest.Browser, name, value string) {
 	b.SetCookies(w.serverURL(), []*http.Cookie{{Name: name, Value: value, Path: "/", Secure: true}})
 }
 
-// TestAttack46_plantedTransaction: the attacker began a sign-in and holds its cookie, the address to call and a code. Whatever
-// of that comes into the victim's browser, the victim's sign-in ends as the victim, or not at all.
+// The attacker has started a sign-in and has its cookie, callback URL and code. No matter which of these are planted in
+// the victim's browser, the victim is either signed in to their own account or not signed in at all.
 func TestAttack46_plantedTransaction(t *testing.T) {
 	w := newTestEnv(t, false)
 	acme := w.addTenant("acme", "acme.example")
@@ -141,7 +142,8 @@ func TestAttack46_plantedTransaction(t *testing.T) {
 	acme.addProvisionedUser("sub-mallory", "mallory@acme.example")
 	for _, test := range []struct {
 		name string
-		// plant prepares the victim's browser, whose own sign-in waits at an address, and returns the address that it is led to.
+		// plant prepares the victim's browser and returns the URL that the victim is lured to. The callback URLs of the
+		// victim and the attacker are own and theirs.
 		plant func(victim *oidctest.Browser, own *url.URL, planted *http.Cookie, theirs *url.URL) string
 		want  oidc.Reason
 	}{

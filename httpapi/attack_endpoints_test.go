@@ -13,15 +13,15 @@ import (
 	"domicile/oidc"
 )
 
-// idpCall is one of the requests that a sign-in makes to a provider.
+// idpCall describes one of the requests that a node sends to the identity provider during a sign-in.
 type idpCall struct {
 	name   string
 	path   string
-	field  string // of the discovery document, where it says the address; empty: the authority itself
+	field  string // discovery document field that holds the URL; empty for the discovery request itself
 	reason oidc.Reason
 }
 
-// idpCalls is all of them, in their order.
+// idpCalls lists the requests in the order in which they are sent.
 var idpCalls = []idpCall{
 	{"discovery", "/.well-known/openid-configuration", "", oidc.ReasonProviderDown},
 	{"token", "/token", "token_endpoint", oidc.ReasonProviderDown},
@@ -29,7 +29,8 @@ var idpCalls = []idpCall{
 	{"userinfo", "/userinfo", "userinfo_endpoint", oidc.ReasonUserinfo},
 }
 
-// wantSignInFailure walks a sign-in that a call ends: nobody is signed in, and the page says so in words of ours that tell nothing.
+// wantSignInFailure runs a sign-in and checks that it fails for the given reason. No session may be created, and the
+// page must show a generic message that contains none of the secrets.
 func (m *maliciousIdP) wantSignInFailure(want oidc.Reason, secrets ...string) {
 	m.testEnv.t.Helper()
 	b := m.browser()
@@ -40,7 +41,7 @@ func (m *maliciousIdP) wantSignInFailure(want oidc.Reason, secrets ...string) {
 	}
 	reason := m.logs.last(message)["reason"]
 	if want == oidc.ReasonProviderDown && reason == string(oidc.ReasonProviderUnreadable) {
-		want = oidc.ReasonProviderUnreadable // which of the two it is depends on what answered
+		want = oidc.ReasonProviderUnreadable // either reason is acceptable, depending on the response
 	}
 	if reason != string(want) {
 		m.testEnv.t.Errorf("%s: %v, want %s", message, reason, want)
@@ -62,7 +63,8 @@ func (m *maliciousIdP) wantSignInFailure(want oidc.Reason, secrets ...string) {
 	}
 }
 
-// wantSignInSuccess shows that all else is as it should be.
+// wantSignInSuccess resets the identity provider and checks that a sign-in succeeds. This shows that failures were
+// caused by the attack and not by the test setup.
 func (m *maliciousIdP) wantSignInSuccess() {
 	m.testEnv.t.Helper()
 	m.resetBehavior()
@@ -72,7 +74,8 @@ func (m *maliciousIdP) wantSignInSuccess() {
 	}
 }
 
-// forEachIdPCall runs a test for each call, with a node that knows nothing of the provider and an ID token that leaves things to userinfo.
+// forEachIdPCall runs test as a subtest for each request in idpCalls. It checks that a normal sign-in succeeds before
+// and after the subtests.
 func (m *maliciousIdP) forEachIdPCall(t *testing.T, test func(t *testing.T, c idpCall)) {
 	m.wantSignInSuccess()
 	for _, c := range idpCalls {
@@ -85,7 +88,8 @@ func (m *maliciousIdP) forEachIdPCall(t *testing.T, test func(t *testing.T, c id
 	m.wantSignInSuccess()
 }
 
-// prepareAttempt is each's beginning of one try.
+// prepareAttempt resets the identity provider, the node and the logs, so that the next sign-in sends every request in
+// idpCalls.
 func (m *maliciousIdP) prepareAttempt() {
 	m.resetBehavior()
 	m.logs.mu.Lock()
@@ -93,13 +97,13 @@ func (m *maliciousIdP) prepareAttempt() {
 	m.logs.mu.Unlock()
 	m.withLock(func() { m.omitProfile = true })
 	o, _ := m.ledger.FSM.View().Organization(m.id)
-	for _, link := range slices.Collect(o.Links()) { // somebody who has one needs no userinfo
+	for _, link := range slices.Collect(o.Links()) { // userinfo is not fetched for a user who is already linked
 		m.propose(&command.DeleteLink{Connection: link.Connection, Issuer: link.Issuer, Subject: link.Subject})
 	}
 }
 
-// TestAttack40_rebindingDuringSignIn: the name of a provider that people sign in with comes to be one of our own addresses: before
-// the sign-in, and after each answer. It is looked up for each connection, and judged each time.
+// The host name of a working identity provider is rebound to an internal address, either before the sign-in or after
+// one of its responses. The name must be resolved and checked again for every connection.
 func TestAttack40_rebindingDuringSignIn(t *testing.T) {
 	m := newMaliciousIdP(t)
 	m.forEachIdPCall(t, func(t *testing.T, c idpCall) {
@@ -123,7 +127,7 @@ func TestAttack40_rebindingDuringSignIn(t *testing.T) {
 	})
 }
 
-// previousPath is the path that is asked for just before.
+// previousPath returns the path of the request that precedes c, or "" if c is the first.
 func (c idpCall) previousPath() string {
 	path := ""
 	for _, other := range idpCalls {
@@ -135,8 +139,8 @@ func (c idpCall) previousPath() string {
 	return path
 }
 
-// TestAttack38_internalURLsInDiscoveryDocument: the discovery document of a good authority has an address of ours at each place where we
-// would ask.
+// The discovery document of a valid issuer lists an internal address for each endpoint in turn. The node must not
+// connect to it.
 func TestAttack38_internalURLsInDiscoveryDocument(t *testing.T) {
 	m, trap := newMaliciousIdP(t), newTrapListener(t)
 	m.dns.SetAddresses("metadata.acme.example", mustParseAddrs("0.0.0.0"))
@@ -156,14 +160,14 @@ func TestAttack38_internalURLsInDiscoveryDocument(t *testing.T) {
 	})
 }
 
-// TestAttack39_redirectToInternalAddress: each address of a good authority leads on to one of ours.
+// Each endpoint of a valid issuer in turn redirects to an internal address. The node must not follow the redirect.
 func TestAttack39_redirectToInternalAddress(t *testing.T) {
 	m, trap := newMaliciousIdP(t), newTrapListener(t)
 	m.dns.SetAddresses("metadata.acme.example", mustParseAddrs("0.0.0.0"))
 	m.forEachIdPCall(t, func(t *testing.T, c idpCall) {
 		want := c.reason
 		if c.name == "token" {
-			want = oidc.ReasonExchange // it has answered
+			want = oidc.ReasonExchange // the endpoint did respond, so the identity provider is not considered down
 		}
 		for _, internalHost := range trap.internalHosts() {
 			for _, target := range []string{"https://" + internalHost + "/latest/meta-data/", "//" + internalHost + c.path} {
@@ -176,7 +180,7 @@ func TestAttack39_redirectToInternalAddress(t *testing.T) {
 	})
 }
 
-// TestAttack39_redirectDuringRegistration: an owner enters a good authority that leads on to an address of ours.
+// An owner registers a valid issuer whose discovery URL redirects to an internal address.
 func TestAttack39_redirectDuringRegistration(t *testing.T) {
 	m, trap := newMaliciousIdP(t), newTrapListener(t)
 	o := newAdminEnv(t)
@@ -197,7 +201,8 @@ func TestAttack39_redirectDuringRegistration(t *testing.T) {
 	o.mustDo(http.StatusCreated, e.issuerRequests(m.issuer)[0])
 }
 
-// invalidCertificates are certificates that prove nothing, by the name below acme.example that shows each.
+// invalidCertificates returns certificates that must fail verification, keyed by the subdomain of acme.example that
+// presents each one.
 func (m *maliciousIdP) invalidCertificates(t *testing.T) map[string]tls.Certificate {
 	untrustedCA, now := newTestCA(t), time.Now()
 	return map[string]tls.Certificate{
@@ -210,8 +215,8 @@ func (m *maliciousIdP) invalidCertificates(t *testing.T) map[string]tls.Certific
 	}
 }
 
-// TestAttack58_invalidCertificateAtEachEndpoint: a provider that cannot prove who it is, at each address where we would ask: it gets no request, and so
-// neither a code nor a client secret.
+// Each endpoint of an identity provider in turn presents an invalid certificate. The endpoint must receive no request,
+// so that neither a code nor the client secret can leak.
 func TestAttack58_invalidCertificateAtEachEndpoint(t *testing.T) {
 	m := newMaliciousIdP(t)
 	certs := m.invalidCertificates(t)

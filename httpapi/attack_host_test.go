@@ -11,7 +11,8 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// forgedHeaderSets of where a request was sent to and where it came from. evil.example and 198.51.100.66 are nobody's.
+// forgedHeaderSets lists headers that misstate a request's host or client address. Both evil.example and 198.51.100.66
+// are reserved for documentation.
 var forgedHeaderSets = map[string]map[string]string{
 	"Host":             {"Host": "evil.example"},
 	"Host with a port": {"Host": "evil.example:443"},
@@ -24,7 +25,8 @@ var forgedHeaderSets = map[string]map[string]string{
 	},
 }
 
-// doWithForgedHeaders sends a request with a browser's cookies and these headers; the browser itself would go by a forged Host.
+// doWithForgedHeaders sends a request with the browser's cookies and the given headers. It bypasses the browser, which
+// would select cookies by the forged Host header.
 func (w *testEnv) doWithForgedHeaders(b *oidctest.Browser, method, target string, form url.Values, headers map[string]string) reply {
 	w.t.Helper()
 	request := w.newRequest(method, target, form.Encode())
@@ -48,7 +50,7 @@ func (w *testEnv) doWithForgedHeaders(b *oidctest.Browser, method, target string
 	return resp
 }
 
-// checkNoForgedHost checks that an answer has nothing of what was forged.
+// checkNoForgedHost checks that the forged host name appears nowhere in the response.
 func (w *testEnv) checkNoForgedHost(a reply, what string) {
 	w.t.Helper()
 	for name, values := range a.header {
@@ -61,8 +63,8 @@ func (w *testEnv) checkNoForgedHost(a reply, what string) {
 	}
 }
 
-// TestAttack49_forgedHeadersAreIgnored: where things lead comes from configuration, and where a person was comes from the connection, or
-// from the last of the addresses that a trusted proxy hands on: what a client says of either is not believed.
+// URLs are built from the configuration. The client address comes from the connection, or from the last address that a
+// trusted proxy forwards. Headers from the client are not trusted for either.
 func TestAttack49_forgedHeadersAreIgnored(t *testing.T) {
 	for setup, proxies := range map[string][]netip.Prefix{
 		"directly":               nil,
@@ -75,7 +77,7 @@ func TestAttack49_forgedHeadersAreIgnored(t *testing.T) {
 			t.Run(setup+"/"+name, func(t *testing.T) {
 				s.testEnv.t = t
 				clientIP := "127.0.0.1"
-				if proxies != nil { // it adds to what it got
+				if proxies != nil { // the proxy appends the client address to X-Forwarded-For
 					proxied := map[string]string{}
 					for header, value := range headers {
 						proxied[header] = value
@@ -90,7 +92,8 @@ func TestAttack49_forgedHeadersAreIgnored(t *testing.T) {
 	}
 }
 
-// checkFlowWithForgedHeaders walks through a sign-in and out of it, and looks at documents, with these headers on each request.
+// checkFlowWithForgedHeaders signs in, fetches several pages and documents, and signs out, sending the given headers
+// with each request. The session must record clientIP as its address.
 func (s *appEnv) checkFlowWithForgedHeaders(headers map[string]string, clientIP string) {
 	w := s.testEnv
 	w.t.Helper()
@@ -134,7 +137,7 @@ func (s *appEnv) checkFlowWithForgedHeaders(headers map[string]string, clientIP 
 	}
 }
 
-// TestAttack49_forgedHeadersDoNotReachEmails: no mail has an address that a client named.
+// No email contains a host name or IP address that the client supplied in a header.
 func TestAttack49_forgedHeadersDoNotReachEmails(t *testing.T) {
 	p := newLocalEnv(t)
 	for name, headers := range forgedHeaderSets {
@@ -148,6 +151,6 @@ func TestAttack49_forgedHeadersDoNotReachEmails(t *testing.T) {
 		if text := emails[0].Subject + emails[0].String(); emails[0].To != invitedEmail || strings.Contains(text, "evil.example") || strings.Contains(text, "198.51.100.66") {
 			t.Errorf("%s: a letter to %s\n%s", name, emails[0].To, text)
 		}
-		p.ledger.Advance(16 * time.Minute) // or there are too many
+		p.ledger.Advance(16 * time.Minute) // stay within the rate limit for emails
 	}
 }

@@ -14,7 +14,7 @@ import (
 	"domicile/internal/egress/egresstest"
 )
 
-// setEgress gives the office another way out. What is in the ledger stays.
+// setEgress replaces the node with one that uses cfg for outbound connections. The ledger is kept.
 func (o *adminEnv) setEgress(cfg egress.Config) {
 	o.t.Helper()
 	cfg.Resolver = cmp.Or(cfg.Resolver, o.dns.Resolver())
@@ -23,7 +23,7 @@ func (o *adminEnv) setEgress(cfg egress.Config) {
 	o.replaceNodes(1)
 }
 
-// issuerRequests is every way in which an owner or an operator enters an authority.
+// issuerRequests returns every kind of request through which an owner or operator can set an issuer URL.
 func (e *orgFixture) issuerRequests(issuer string) []adminRequest {
 	body := fmt.Sprintf(`{"issuer":%q,"client_id":"x","client_secret":"y"}`, issuer)
 	return []adminRequest{
@@ -39,11 +39,11 @@ const (
 	addressNotAllowedError = discoveryErrorPrefix + "address is not allowed"
 )
 
-// unallocatedIP is a public address of a range that has not been given to anybody.
+// unallocatedIP is a public address from a range that has not been allocated.
 const unallocatedIP = "3000::1"
 
-// TestAttack40_rebindingAtRegistration: the name of an authority is a public address for the one who looks first, and one of our own
-// for the one who looks next, or both at once. All that its owner learns is that the address is not allowed.
+// The issuer's host name resolves to a public address at first and to an internal address afterward, or to both at
+// once. The owner learns only that the address is not allowed.
 func TestAttack40_rebindingAtRegistration(t *testing.T) {
 	o := newAdminEnv(t)
 	e, trap := o.newOrgFixture("acme"), newTrapListener(t)
@@ -73,7 +73,7 @@ func TestAttack40_rebindingAtRegistration(t *testing.T) {
 			}
 		})
 	}
-	first := []string{addressNotAllowedError, discoveryErrorPrefix + "host cannot be reached", discoveryErrorPrefix + "no answer in time"} // as the network has it
+	first := []string{addressNotAllowedError, discoveryErrorPrefix + "host cannot be reached", discoveryErrorPrefix + "no answer in time"} // acceptable errors while the name still resolves to the public address
 	for _, internalIP := range []string{"127.0.0.1", "::1", "0.0.0.0", "169.254.169.254"} {
 		for name, answers := range map[string][][]netip.Addr{
 			"after a public one":  {mustParseAddrs(unallocatedIP), mustParseAddrs(internalIP)},
@@ -95,7 +95,7 @@ func TestAttack40_rebindingAtRegistration(t *testing.T) {
 	trap.checkNoConnections(t)
 }
 
-// TestAttack38_internalIssuersAreRejected: addresses of our own, in all the ways of writing them.
+// An issuer URL with an internal address is rejected, no matter how the address is written.
 func TestAttack38_internalIssuersAreRejected(t *testing.T) {
 	o := newAdminEnv(t)
 	e, trap := o.newOrgFixture("acme"), newTrapListener(t)

@@ -18,13 +18,13 @@ import (
 	"domicile/oidc"
 )
 
-// tokenForger is the way from one node to a provider whose token endpoint was taken over: it sells a forged ID token for any code.
-// All else is the provider's own. It notes when keys are fetched.
+// tokenForger is one node's transport to an identity provider whose token endpoint is compromised and returns a forged
+// ID token for any code. It passes all other requests through, and records when keys are fetched.
 type tokenForger struct {
 	next     http.RoundTripper
 	now      func() time.Time
 	claims   func() map[string]any
-	disabled *atomic.Bool // the provider has its token endpoint back
+	disabled *atomic.Bool // if true, token requests are passed through as well
 
 	mu      sync.Mutex
 	fetched []time.Time // guarded by mu
@@ -47,19 +47,19 @@ func (f *tokenForger) RoundTrip(r *http.Request) (*http.Response, error) {
 	return f.next.RoundTrip(r)
 }
 
-// newForgedJWT is a token under a key id that nobody has had before; no key made its signature.
+// newForgedJWT returns a token with a new, unknown key ID and a random signature.
 func newForgedJWT(kind string, claims map[string]any) string {
 	part := func(v any) string {
 		text, err := json.Marshal(v)
 		if err != nil {
-			panic(err) // texts and numbers only
+			panic(err) // cannot happen with these values
 		}
 		return base64.RawURLEncoding.EncodeToString(text)
 	}
 	return part(map[string]string{"alg": "ES256", "kid": seal.NewID(), "typ": kind}) + "." + part(claims) + "." + seal.RandomText(64)
 }
 
-// serveOnNode puts a request to a node without a network in between.
+// serveOnNode calls a node's handler directly, without a network connection.
 func (w *testEnv) serveOnNode(node int, method, target, body string, header http.Header, cookies ...*http.Cookie) *httptest.ResponseRecorder {
 	request := httptest.NewRequest(method, target, strings.NewReader(body))
 	request.Header = header.Clone()
@@ -74,9 +74,9 @@ func (w *testEnv) serveOnNode(node int, method, target, body string, header http
 	return recorder
 }
 
-// TestAttack42_unknownKeyIDsCannotForceKeyFetches: ten thousand sign-ins, and as many logout tokens and revocations, each with a key id of its
-// own, at two nodes. The provider is asked for its keys once in 30 seconds by each node, no matter who asks for what; and when it does
-// change its key, people sign in.
+// Two nodes receive 10,000 sign-ins, 10,000 logout tokens and 10,000 revocation requests, each with a different key ID.
+// Each node must fetch the identity provider's keys at most once in 30 seconds, across all three kinds of request.
+// Users must still be able to sign in after a real key rotation.
 func TestAttack42_unknownKeyIDsCannotForceKeyFetches(t *testing.T) {
 	t.Parallel()
 	const count, step, refetchInterval = 10_000, 15 * time.Millisecond, 30 * time.Second
@@ -153,7 +153,8 @@ func TestAttack42_unknownKeyIDsCannotForceKeyFetches(t *testing.T) {
 	signInOnEachNode("after the provider changed its key")
 }
 
-// sendForgedTokens brings one forged token of each kind to a node.
+// sendForgedTokens sends a forged ID token, logout token and revocation token to a node, and checks that each is
+// rejected.
 func (w *testEnv) sendForgedTokens(t *testing.T, x *tenant, node int, claims func() map[string]any) {
 	sameOrigin := http.Header{"Sec-Fetch-Site": {"same-origin"}}
 	started := w.serveOnNode(node, http.MethodPost, "/login/start", url.Values{"organization": {x.slug}}.Encode(), sameOrigin)

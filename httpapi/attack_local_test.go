@@ -12,8 +12,9 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// TestAttack55_breakGlassWhileIdPIsHealthy: the emergency entrance is open while people sign in with the provider, since nobody could tell
-// from outside. Somebody who uses it so leaves traces that they cannot take away, is limited in what they do, and goes in an hour.
+// Break-glass sign-in is available even while the identity provider works, because an outage cannot be detected from
+// outside. A user who signs in this way leaves an audit trail that they cannot erase, has limited permissions, and is
+// signed out after an hour.
 func TestAttack55_breakGlassWhileIdPIsHealthy(t *testing.T) {
 	const breakGlassEmail = "spare@globex.example"
 	w := newLocalEnv(t).testEnv
@@ -28,7 +29,8 @@ func TestAttack55_breakGlassWhileIdPIsHealthy(t *testing.T) {
 			t.Fatalf("the provider: %d %v", done.status, w.logs.last("sign-in refused"))
 		}
 	}
-	// evidence are what the audit log has of break-glass sessions, and the mails that go to the organization's keepers.
+	// evidence returns the audit log entries for break-glass sessions, and the number of notification emails queued for
+	// them.
 	evidence := func() (rows []*directory.AuditRow, notified int) {
 		o, _ := w.ledger.FSM.View().Organization(p.id)
 		for row := range o.Audit() {
@@ -45,7 +47,7 @@ func TestAttack55_breakGlassWhileIdPIsHealthy(t *testing.T) {
 	}
 	checkSSOWorks()
 
-	// A guess, and a first step without the second, open nothing.
+	// Neither a guessed recovery code nor the first factor alone opens a session.
 	b := p.browser()
 	p.wantRedirect(p.post(b, "/login/emergency/recovery", url.Values{"email": {breakGlassEmail}, "recovery": {"AAAAA-AAAAA-AAAAA-AAAAA"}}), "/login/emergency/code")
 	p.wantSignedOut(b)
@@ -89,7 +91,8 @@ func TestAttack55_breakGlassWhileIdPIsHealthy(t *testing.T) {
 	}
 }
 
-// checkBreakGlassPermissions checks what a break-glass session may do: what gets people in again, and nothing of what they see there.
+// checkBreakGlassPermissions checks that a break-glass session can access what is needed to repair sign-in, but none of
+// the organization's other data.
 func (p *localEnv) checkBreakGlassPermissions(b *oidctest.Browser) {
 	p.testEnv.t.Helper()
 	base := "/api/v1/organizations/" + string(p.id)

@@ -12,7 +12,7 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// TestAttack12_tokensOfWrongTypeAreRejected: a token that is good for one thing is good for nothing else.
+// A token that was issued for one purpose is rejected for every other purpose.
 func TestAttack12_tokensOfWrongTypeAreRejected(t *testing.T) {
 	w, acme := newLogoutEnv(t)
 	b := acme.signInWithNewBrowser("alice@acme.example")
@@ -74,7 +74,7 @@ func TestAttack12_tokensOfWrongTypeAreRejected(t *testing.T) {
 func TestAttack51_forgedBackChannelLogout(t *testing.T) {
 	w, acme := newLogoutEnv(t)
 	evil := w.addTenant("evil", "evil.example")
-	evil.addProvisionedUser("sub-alice", "alice@evil.example") // the same subject, of another provider
+	evil.addProvisionedUser("sub-alice", "alice@evil.example") // same subject at a different identity provider
 	acme.provider.AddUser(oidctest.User{Subject: "unused"})
 	alice, mallory := acme.signInWithNewBrowser("alice@acme.example"), evil.signInWithNewBrowser("alice@evil.example")
 	sid := acme.providerSIDs()[0]
@@ -90,7 +90,7 @@ func TestAttack51_forgedBackChannelLogout(t *testing.T) {
 		t.Run(string(fault), func(t *testing.T) {
 			w.t = t
 			token := acme.logoutToken("sub-alice", sid, fault)
-			if fault == oidctest.BigToken { // more than a request may have
+			if fault == oidctest.BigToken { // exceeds the request size limit
 				if a := acme.postLogoutToken(token); a.status != http.StatusRequestEntityTooLarge {
 					t.Errorf("status %d", a.status)
 				}
@@ -141,7 +141,7 @@ func TestAttack51_forgedBackChannelLogout(t *testing.T) {
 		w.wantSignedIn(alice, false)
 		newBrowser := acme.signInWithNewBrowser("alice@acme.example")
 		w.activeNode.Store(1)
-		if a := acme.postLogoutToken(token); a.status != http.StatusOK { // the provider's session that it names is over here
+		if a := acme.postLogoutToken(token); a.status != http.StatusOK { // the token names an IdP session that has already ended here
 			t.Errorf("status %d", a.status)
 		}
 		w.wantSignedIn(newBrowser, true)
@@ -268,14 +268,14 @@ func TestAttack59_forgedTokenRevocation(t *testing.T) {
 		})
 	}
 	w.t = t
-	// The same subject of the other provider is another person.
+	// The same subject at the other identity provider is a different user.
 	mallory := evil.signInWithNewBrowser("alice@evil.example")
 	if a := revoke(evil, sign(evil, "client-evil", evilURL), `{"format":"opaque","id":"sub-alice"}`); a.status != http.StatusNoContent {
 		t.Errorf("status %d", a.status)
 	}
 	w.wantSignedIn(mallory, false)
 	w.wantSignedIn(alice, true)
-	// One token for one user: it cannot be spent on a second.
+	// A token that has revoked one user's sessions cannot be reused for another user.
 	token := sign(acme, "client-acme", acmeURL)
 	acme.addProvisionedUser("sub-bob", "bob@acme.example")
 	if a := revoke(acme, token, `{"format":"email","email":"bob@acme.example"}`); a.status != http.StatusNoContent {

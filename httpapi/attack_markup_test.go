@@ -12,7 +12,8 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// checkSecurityHeaders checks that a page lets nothing run that it did not bring from us, whatever is on it, and can be framed by nobody.
+// checkSecurityHeaders checks that a page's headers forbid framing and prevent injected content from running. If
+// allowScripts is true, the policy must allow our own scripts.
 func (w *testEnv) checkSecurityHeaders(a reply, what string, allowScripts bool) {
 	w.t.Helper()
 	policy := map[string]string{}
@@ -46,8 +47,8 @@ func (w *testEnv) checkSecurityHeaders(a reply, what string, allowScripts bool) 
 	}
 }
 
-// TestAttack48_claimsAreEscapedOnPages: a provider's newcomer is called what their claim says, markup and all: the page shows it as text. It
-// would not run if it did not.
+// A user who is created just in time gets their name from a claim, which may contain markup. Pages must show the name
+// as text. Even if they did not, the Content Security Policy would keep the markup from running.
 func TestAttack48_claimsAreEscapedOnPages(t *testing.T) {
 	w := newTestEnv(t, false)
 	acme := w.addTenant("acme", "acme.example")
@@ -65,7 +66,7 @@ func TestAttack48_claimsAreEscapedOnPages(t *testing.T) {
 			t.Fatalf("%q: %d %v", name, done.status, w.logs.last("sign-in refused"))
 		}
 		home := w.get(b, "/")
-		wantName := strings.ReplaceAll(name, "\u202e", "") // what turns text around is not taken on
+		wantName := strings.ReplaceAll(name, "\u202e", "") // bidirectional override characters are removed
 		if home.status != http.StatusOK || !strings.Contains(home.body, "<h1>"+html.EscapeString(wantName)+"</h1>") {
 			t.Errorf("%q is not shown as it is: %d\n%s", name, home.status, home.body)
 		}

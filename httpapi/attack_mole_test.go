@@ -31,7 +31,6 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// mustParseAddrs parses addresses.
 func mustParseAddrs(texts ...string) []netip.Addr {
 	list := make([]netip.Addr, len(texts))
 	for i, text := range texts {
@@ -40,10 +39,11 @@ func mustParseAddrs(texts ...string) []netip.Addr {
 	return list
 }
 
-// trapListener is a listener on loopback that stands for what is on the inside of a network. It hangs up at once, and counts.
+// trapListener is a loopback listener that stands in for a service on the internal network. It counts connections and
+// closes them immediately.
 type trapListener struct {
 	port       string
-	portNumber uint16 // the port
+	portNumber uint16
 	hits       atomic.Int32
 }
 
@@ -68,7 +68,7 @@ func newTrapListener(t *testing.T) *trapListener {
 		}
 	}()
 	t.Cleanup(func() { _ = listener.Close(); <-done })
-	conn, err := net.Dial("tcp4", "0.0.0.0:"+b.port) // everybody who dials what is no address of anybody gets here
+	conn, err := net.Dial("tcp4", "0.0.0.0:"+b.port) // verify that dialing the unspecified address reaches this listener
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -80,7 +80,7 @@ func newTrapListener(t *testing.T) *trapListener {
 	return b
 }
 
-// checkNoConnections checks that nobody rang since the last time.
+// checkNoConnections checks that the listener has accepted no connections since the last check.
 func (b *trapListener) checkNoConnections(t *testing.T) {
 	t.Helper()
 	if n := b.hits.Swap(0); n != 0 {
@@ -88,7 +88,7 @@ func (b *trapListener) checkNoConnections(t *testing.T) {
 	}
 }
 
-// internalHosts are hosts that no provider has, each with the bell's port.
+// internalHosts returns hosts that no legitimate identity provider would use, each with the listener's port.
 func (b *trapListener) internalHosts() []string {
 	var hosts []string
 	for _, host := range []string{
@@ -100,8 +100,8 @@ func (b *trapListener) internalHosts() []string {
 	return hosts
 }
 
-// maliciousIdP is a provider that does as its owner, who wants to see the inside of our network, tells it to. It answers each request
-// on a connection of its own, and signs in somebody who comes as alice.
+// maliciousIdP is an identity provider controlled by an attacker who wants to reach our internal network. It closes the
+// connection after each response, and always authenticates the user as Alice.
 type maliciousIdP struct {
 	*testEnv
 	*tenant
@@ -109,19 +109,19 @@ type maliciousIdP struct {
 	issuer    string
 	key       *ecdsa.PrivateKey
 	ca        *testCA
-	validCert tls.Certificate // of maliciousIdPHost
+	validCert tls.Certificate // for maliciousIdPHost
 
 	conns atomic.Int32
 
 	mu            sync.Mutex
-	document      map[string]any              // guarded by mu, as all below
-	redirects     map[string]string           // Location by path
-	after         map[string]func()           // what happens once a path was asked for
-	overrides     map[string]http.HandlerFunc // what answers in place of the mole, by path
-	certs         map[string]tls.Certificate  // by host name
-	requestCounts map[string]int              // requests by host name
+	document      map[string]any              // guarded by mu, like all fields below
+	redirects     map[string]string           // redirect targets by path
+	after         map[string]func()           // hooks that run after a request, by path
+	overrides     map[string]http.HandlerFunc // replacement handlers by path
+	certs         map[string]tls.Certificate  // certificates by host name
+	requestCounts map[string]int              // request counts by host name
 	nonce         string
-	omitProfile   bool // the ID token says nothing but who
+	omitProfile   bool // omit profile claims from the ID token, which forces a userinfo request
 }
 
 const maliciousIdPHost = "idp.acme.example"
@@ -135,7 +135,7 @@ func newMaliciousIdP(t *testing.T) *maliciousIdP {
 	w.roots.AddCert(m.ca.certificate)
 
 	server := httptest.NewUnstartedServer(m)
-	server.Config.ErrorLog = log.New(io.Discard, "", 0) // of failed handshakes
+	server.Config.ErrorLog = log.New(io.Discard, "", 0) // silence the expected TLS handshake errors
 	server.Config.ConnState = func(_ net.Conn, s http.ConnState) {
 		if s == http.StateNew {
 			m.conns.Add(1)
@@ -168,7 +168,8 @@ func newMaliciousIdP(t *testing.T) *maliciousIdP {
 	return m
 }
 
-// resetBehavior undoes everything, and makes the node anew, which then knows nothing of the provider.
+// resetBehavior restores the identity provider's normal behavior, and replaces the node so that it has nothing cached
+// about the provider.
 func (m *maliciousIdP) resetBehavior() {
 	m.mu.Lock()
 	m.document = map[string]any{
@@ -181,7 +182,7 @@ func (m *maliciousIdP) resetBehavior() {
 	m.replaceNodes(1)
 }
 
-// withLock changes what the provider does.
+// withLock calls change while holding m.mu.
 func (m *maliciousIdP) withLock(change func()) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -192,7 +193,7 @@ func (m *maliciousIdP) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	m.mu.Lock()
 	override := m.overrides[r.URL.Path]
 	m.mu.Unlock()
-	if override != nil { // without the lock: it may take its time
+	if override != nil { // run without the lock, because the handler may block
 		override(w, r)
 		return
 	}
@@ -226,7 +227,7 @@ func (m *maliciousIdP) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_ = json.NewEncoder(w).Encode(body)
 }
 
-// newIDToken is a good ID token.
+// newIDToken returns a valid ID token.
 func (m *maliciousIdP) newIDToken() string {
 	now := m.ledger.Now().Unix()
 	claims := map[string]any{"iss": m.issuer, "aud": "client", "sub": "sub-alice", "iat": now, "exp": now + 300, "nonce": m.nonce}
@@ -235,7 +236,7 @@ func (m *maliciousIdP) newIDToken() string {
 	}
 	payload, err := json.Marshal(claims)
 	if err != nil {
-		panic(err) // texts and numbers only
+		panic(err) // cannot happen with these values
 	}
 	signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.ES256, Key: jose.JSONWebKey{Key: m.key, KeyID: "k"}}, nil)
 	if err != nil {
@@ -249,7 +250,7 @@ func (m *maliciousIdP) newIDToken() string {
 	return text
 }
 
-// runSignIn walks all the way, without the provider's own page, and returns the last answer.
+// runSignIn runs a complete sign-in, skipping the identity provider's own page, and returns the last response.
 func (m *maliciousIdP) runSignIn(b *oidctest.Browser) reply {
 	idpURL, page := m.startSignIn(b, url.Values{"organization": {m.slug}})
 	if idpURL == "" {
@@ -260,7 +261,7 @@ func (m *maliciousIdP) runSignIn(b *oidctest.Browser) reply {
 	return m.get(b, "/signin-oidc/"+string(m.connection)+"?"+url.Values{"code": {"code"}, "state": {sent.Get("state")}}.Encode())
 }
 
-// testCA issues certificates.
+// testCA is a certificate authority for tests.
 type testCA struct {
 	certificate *x509.Certificate
 	key         *ecdsa.PrivateKey
@@ -292,7 +293,7 @@ func newTestCA(t *testing.T) *testCA {
 	return a
 }
 
-// issue returns a certificate of a host that is good for half an hour around a time.
+// issue returns a certificate for host that is valid from 15 minutes before to 15 minutes after the given time.
 func (a *testCA) issue(t *testing.T, host string, around time.Time) tls.Certificate {
 	t.Helper()
 	key := newECDSAKey(t)

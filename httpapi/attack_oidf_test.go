@@ -18,22 +18,24 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// oidfModule is one of the relying-party test modules of the OpenID Foundation: what the provider does, and what comes of it.
+// oidfModule is one of the OpenID Foundation's relying-party test modules. It defines the identity provider's behavior
+// and the expected result.
 type oidfModule struct {
 	name      string
 	algorithm jose.SignatureAlgorithm
 	faults    []oidctest.Fault
-	want      oidc.Reason // of the refusal; empty: the person is signed in
+	want      oidc.Reason // expected refusal reason; empty if the sign-in should succeed
 	check     func(*testing.T, *oidfEnv)
 }
 
-// oidfEnv is the world of one module: one organization, one person, and what the product asked of the provider.
+// oidfEnv is the test environment for one module. It has one organization with one user, and records the requests sent
+// to the identity provider.
 type oidfEnv struct {
 	*testEnv
 	*tenant
 
 	mu          sync.Mutex
-	idpRequests []*http.Request // bodies can be had with GetBody
+	idpRequests []*http.Request // use GetBody to read their bodies
 }
 
 func newOIDFEnv(t *testing.T, mode directory.ResponseMode) *oidfEnv {
@@ -51,7 +53,7 @@ func newOIDFEnv(t *testing.T, mode directory.ResponseMode) *oidfEnv {
 	return p
 }
 
-// onlyRequestTo returns the one request below a path.
+// onlyRequestTo checks that the identity provider received exactly one request for path, and returns that request.
 func (p *oidfEnv) onlyRequestTo(path string) *http.Request {
 	p.testEnv.t.Helper()
 	p.mu.Lock()
@@ -93,7 +95,7 @@ func (m *oidfModule) run(t *testing.T, mode directory.ResponseMode) {
 	}
 }
 
-// basicModules are those of the Basic RP plan, which the form post plan has too.
+// basicModules returns the modules of the Basic RP plan, which are also part of the Form Post RP plan.
 func basicModules() []oidfModule {
 	return []oidfModule{
 		{name: "oidcc-client-test", faults: []oidctest.Fault{oidctest.ThinToken}, check: func(t *testing.T, p *oidfEnv) {
@@ -117,7 +119,8 @@ func basicModules() []oidfModule {
 	}
 }
 
-// checkScopes: the scopes of what is needed are asked for, and userinfo alone told who it is.
+// checkScopes checks that the required scopes are requested, and that the user was linked based on the userinfo claims
+// alone.
 func checkScopes(t *testing.T, p *oidfEnv) {
 	query := mustURL(t, p.authorizationURL(p.browser())).Query()
 	scopes := strings.Fields(query.Get("scope"))
@@ -139,7 +142,7 @@ func checkScopes(t *testing.T, p *oidfEnv) {
 	}
 }
 
-// checkBasicAuth: the secret is in the Authorization header, and nowhere else.
+// checkBasicAuth checks that the client secret is sent only in the Authorization header.
 func checkBasicAuth(t *testing.T, p *oidfEnv) {
 	request := p.onlyRequestTo("/token")
 	body, err := request.GetBody()
@@ -164,7 +167,7 @@ func TestOIDF_basic(t *testing.T) {
 	for _, m := range basicModules() {
 		t.Run(m.name, func(t *testing.T) { m.run(t, directory.ResponseQuery) })
 	}
-	for _, m := range []oidfModule{ // not certified, but asked for
+	for _, m := range []oidfModule{ // additional modules that are not part of the certification
 		{name: "oidcc-client-test-missing-aud", faults: []oidctest.Fault{oidctest.AudMissing}, want: oidc.ReasonTokenAudience},
 		{name: "oidcc-client-test-invalid-sig-es256", algorithm: jose.ES256, faults: []oidctest.Fault{oidctest.SigBad}, want: oidc.ReasonTokenSignature},
 		{name: "oidcc-client-test-invalid-sig-hs256", algorithm: jose.RS256, faults: []oidctest.Fault{oidctest.AlgHS256Public}, want: oidc.ReasonTokenAlgorithm},
@@ -199,8 +202,8 @@ func TestOIDF_basic(t *testing.T) {
 	})
 }
 
-// checkClaimSourcesIgnored signs in somebody whose claims name another source for the address (Core §5.6.2): what that source says is no claim
-// of the provider's, and the claims beside it are as good as ever.
+// checkClaimSourcesIgnored signs in users whose tokens refer to another source for the email claims (OpenID Connect
+// Core §5.6.2). Claims from that source must be ignored, while the identity provider's own claims still apply.
 func (p *oidfEnv) checkClaimSourcesIgnored(t *testing.T, source map[string]any) {
 	t.Helper()
 	claims := map[string]any{
@@ -218,7 +221,8 @@ func (p *oidfEnv) checkClaimSourcesIgnored(t *testing.T, source map[string]any) 
 	p.wantRefusal(b, p.completeSignIn(b, p.authorizationURL(b), "mallory@acme.example"), oidc.ReasonNotProvisioned)
 }
 
-// TestOIDF_formPost is the same over the form post response mode, and an error that comes that way.
+// TestOIDF_formPost runs the basic modules with the form_post response mode, plus a module that returns an error in
+// that mode.
 func TestOIDF_formPost(t *testing.T) {
 	t.Parallel()
 	for _, m := range append(basicModules(), oidfModule{
@@ -228,7 +232,7 @@ func TestOIDF_formPost(t *testing.T) {
 	}
 }
 
-// TestOIDF_config has the modules of the Config RP plan.
+// TestOIDF_config runs the modules of the Config RP plan.
 func TestOIDF_config(t *testing.T) {
 	for _, m := range []oidfModule{
 		{name: "oidcc-client-test-discovery-openid-config", check: func(t *testing.T, p *oidfEnv) {
@@ -278,7 +282,7 @@ func TestOIDF_config(t *testing.T) {
 	})
 }
 
-// TestOIDF_thirdPartyInitiated: the provider begins the sign-in, with a GET and with a POST.
+// The identity provider can initiate a sign-in with either GET or POST.
 func TestOIDF_thirdPartyInitiated(t *testing.T) {
 	t.Run("oidcc-client-test-3rd-party-init-login", func(t *testing.T) {
 		p := newOIDFEnv(t, directory.ResponseQuery)

@@ -16,8 +16,8 @@ import (
 	"domicile/oidc"
 )
 
-// TestAttack44_secretIsNeverSentToAnotherIdP: a secret that is kept goes to nobody but the provider that it was given for, neither
-// the present one nor the one before it, whatever an owner or an operator changes.
+// The current and previous client secrets are sent only to the identity provider that they were entered for, no matter
+// what an owner or operator changes.
 func TestAttack44_secretIsNeverSentToAnotherIdP(t *testing.T) {
 	o := newAdminEnv(t)
 	e, thief := o.newOrgFixture("acme"), admintest.NewIssuer(t)
@@ -47,14 +47,14 @@ func TestAttack44_secretIsNeverSentToAnotherIdP(t *testing.T) {
 			}
 		}
 	}
-	// With a secret of its own the other provider gets that one, and none of the first's.
+	// If a new secret is supplied, the new identity provider gets only that secret and neither of the old ones.
 	o.mustDo(http.StatusOK, adminRequest{method: "PUT", path: path, body: fmt.Sprintf(`{"issuer":%q,"client_id":%q,"client_secret":"own"}`, thief.URL, before.ClientID)})
 	after := stored()
 	if after.Issuer != thief.URL || len(after.PreviousSecret) != 0 || slices.Equal(after.ClientSecret, before.ClientSecret) ||
 		slices.Equal(after.ClientSecret, before.PreviousSecret) {
 		t.Errorf("the other provider is shown one of the first's secrets: %+v", after)
 	}
-	// A request for the change is no way around it either.
+	// A connection request cannot bypass this rule either.
 	created := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: e.path + "/connection-requests", session: e.owner, body: fmt.Sprintf(
 		`{"connection":%q,"issuer":%q,"client_id":%q}`, e.params["connection"], before.Issuer, before.ClientID)})
 	if created["client_secret_state"] != "missing" {
@@ -64,8 +64,8 @@ func TestAttack44_secretIsNeverSentToAnotherIdP(t *testing.T) {
 		http.StatusBadRequest, "client_secret")
 }
 
-// TestAttack47_siblingHostCookiesAreIgnored: a host beside ours can give a browser cookies for the whole domain, but none whose name begins with
-// __Host-. Only such a one is looked at.
+// A sibling host can set cookies for the whole domain, but not cookies with the __Host- prefix. The server therefore
+// ignores cookies without that prefix.
 func TestAttack47_siblingHostCookiesAreIgnored(t *testing.T) {
 	w := newTestEnv(t, false)
 	acme := w.addTenant("acme", "acme.example")
@@ -103,9 +103,9 @@ func TestAttack47_siblingHostCookiesAreIgnored(t *testing.T) {
 		}
 		w.do(w.browser(), http.MethodPost, "/logout", nil, "Cookie", tossed)
 	}
-	w.wantSignedIn(attacker, true) // it was not even taken for the session to end
+	w.wantSignedIn(attacker, true) // the logout requests ignored the planted cookie too
 
-	// The attacker's own sign-in, planted with its cookie: without the prefix it is none.
+	// The cookie of the attacker's own pending sign-in is also ignored without the prefix.
 	callback := w.signInUntilCallback(attacker, "mallory@acme.example", "/")
 	tx := w.cookies(attacker, "domicile_tx_")[0]
 	bare, ok := strings.CutPrefix(tx.Name, "__Host-")
@@ -118,7 +118,8 @@ func TestAttack47_siblingHostCookiesAreIgnored(t *testing.T) {
 	}
 }
 
-// TestAttack53_maliciousTargetLinkIsIgnored: a sign-in that a provider, or somebody in its name, begins leads to a page of ours at the end.
+// A sign-in that is initiated by an identity provider, or by an attacker posing as one, ends on one of our pages even
+// if it names a malicious target.
 func TestAttack53_maliciousTargetLinkIsIgnored(t *testing.T) {
 	w := newTestEnv(t, false)
 	acme := w.addTenant("acme", "acme.example")
@@ -141,7 +142,7 @@ func TestAttack53_maliciousTargetLinkIsIgnored(t *testing.T) {
 			}
 		}
 	}
-	// An answer that nobody asked for is taken from no provider, no matter which it names.
+	// An unsolicited response is rejected, no matter which issuer it names.
 	for _, issuer := range []string{acme.provider.Issuer(), "https://evil.example"} {
 		query := url.Values{"iss": {issuer}, "code": {"code"}, "state": {"state"}, "target_link_uri": {"https://evil.example"}}
 		fresh := w.browser()
@@ -149,10 +150,11 @@ func TestAttack53_maliciousTargetLinkIsIgnored(t *testing.T) {
 	}
 }
 
-// refusalReferencePattern is what a refusal shows of itself.
+// refusalReferencePattern matches the reference code on the page for a refused sign-in.
 var refusalReferencePattern = regexp.MustCompile(`[0-9A-F]{8}`)
 
-// fingerprint is all that somebody outside can tell of an answer: what differs with each request is cut to its length.
+// fingerprint returns everything that an outside observer can see in a response. Values that change with every request
+// are replaced by their length or removed.
 func fingerprint(a reply) string {
 	var text strings.Builder
 	location := parseURLOrEmpty(a.header.Get("Location"))
@@ -162,7 +164,7 @@ func fingerprint(a reply) string {
 			query.Set(param, fmt.Sprint(len(query.Get(param))))
 		}
 	}
-	query.Del("login_hint") // what was typed
+	query.Del("login_hint") // only echoes the user's input
 	location.RawQuery = query.Encode()
 	fmt.Fprintln(&text, a.status, location)
 	cookies := (&http.Response{Header: a.header}).Cookies()
@@ -187,8 +189,8 @@ func parseURLOrEmpty(address string) *url.URL {
 	return u
 }
 
-// probe is something that an outsider tries, and the work that it makes: what the ledger writes, and what providers are asked.
-// Where that is the same, time does not tell more than noise.
+// probe calls try and returns the fingerprint of the response, along with the number of ledger writes and identity
+// provider requests that it caused. If two probes cause the same work, their timing differs only by noise.
 func (w *testEnv) probe(x *tenant, try func() reply) string {
 	w.t.Helper()
 	seq, idpRequests := w.ledger.FSM.View().Seq(), len(x.provider.Requests())
@@ -197,7 +199,7 @@ func (w *testEnv) probe(x *tenant, try func() reply) string {
 	return fmt.Sprintf("%s\n%d written, %d asked", fingerprint(a), w.ledger.FSM.View().Seq()-seq, len(x.provider.Requests())-idpRequests)
 }
 
-// newEnumerationEnv is an organization with people of all kinds.
+// newEnumerationEnv creates an organization with active, deactivated, deleted, invited and break-glass users.
 func newEnumerationEnv(t *testing.T) (*testEnv, *tenant) {
 	t.Helper()
 	w := newTestEnv(t, false)
@@ -211,11 +213,11 @@ func newEnumerationEnv(t *testing.T) (*testEnv, *tenant) {
 	formerGuest := acme.addUser(directory.SourceInvited, "gone@acme.example", "gone@acme.example")
 	acme.propose(&command.ReplaceUser{ID: formerGuest, UserFields: newUserFields("gone@acme.example", false, "gone@acme.example")})
 	acme.setBreakGlass("spare@acme.example")
-	w.signIn(w.browser(), "alice@acme.example") // the provider's documents are known
+	w.signIn(w.browser(), "alice@acme.example") // cache the identity provider's discovery document and keys
 	return w, acme
 }
 
-// enumerationEmails is addresses of people who are there, were there, and never were.
+// enumerationEmails returns the email addresses of current, former and nonexistent users.
 func enumerationEmails() []string {
 	return []string{
 		"never@acme.example", "alice@acme.example", "bob@acme.example", "carol@acme.example", "nobody@acme.example", "guest@acme.example",
@@ -223,8 +225,8 @@ func enumerationEmails() []string {
 	}
 }
 
-// TestAttack54_usersCannotBeEnumerated: by no page and no form can an outsider tell whether a person exists, is deactivated or was deleted, nor
-// whether an organization without sign-in is there.
+// No page or form reveals to an outsider whether a user exists, is deactivated or was deleted. The existence of an
+// organization without an enabled connection is not revealed either.
 func TestAttack54_usersCannotBeEnumerated(t *testing.T) {
 	w, acme := newEnumerationEnv(t)
 	dormant := w.addTenant("dormant", "dormant.example")
@@ -247,7 +249,7 @@ func TestAttack54_usersCannotBeEnumerated(t *testing.T) {
 		try := post("/login/start", url.Values{"email": {address}})
 		add("address, of a domain without sign-in", func() reply {
 			page := try()
-			page.body = strings.Replace(page.body, `value="`+address+`"`, "", 1) // it is there to be mended
+			page.body = strings.Replace(page.body, `value="`+address+`"`, "", 1) // the form repeats the address so that the user can correct it
 			return page
 		})
 	}
@@ -280,7 +282,8 @@ func TestAttack54_usersCannotBeEnumerated(t *testing.T) {
 	}
 }
 
-// TestAttack54_refusalsAreIndistinguishable: whom the provider knows learns nothing of whom we know.
+// A user who authenticates at the identity provider but is refused here cannot tell from the response which users
+// exist.
 func TestAttack54_refusalsAreIndistinguishable(t *testing.T) {
 	w, acme := newEnumerationEnv(t)
 	for _, justInTime := range []bool{false, true} {

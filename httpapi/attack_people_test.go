@@ -24,14 +24,15 @@ func (x *tenant) linkedSubjects(user directory.ResourceID) (subjects []string) {
 	return subjects
 }
 
-// signInViaOrgLink walks all the way by the organization's own link, as somebody who has this login at its provider.
+// signInViaOrgLink starts a sign-in on the organization's own page, authenticates at its identity provider as login,
+// and returns the response to the callback.
 func (x *tenant) signInViaOrgLink(b *oidctest.Browser, login string) reply {
 	x.env.t.Helper()
 	idpURL, _ := x.env.startOrgSignIn(b, x.slug)
 	return x.env.get(b, x.env.authenticateAtIdP(b, idpURL.String(), login))
 }
 
-// sessionUserID returns the id of the person whose session a browser has.
+// sessionUserID returns the ID of the user who is signed in to the browser.
 func (w *testEnv) sessionUserID(b *oidctest.Browser) directory.ResourceID {
 	w.t.Helper()
 	_, who := w.session(b)
@@ -40,8 +41,9 @@ func (w *testEnv) sessionUserID(b *oidctest.Browser) directory.ResourceID {
 	return directory.ResourceID(id)
 }
 
-// TestAttack30_accountPreHijacking: before the victim comes for the first time, somebody has seen to an account with the
-// victim's address. It is not theirs afterwards, and an identity is tied to no account by a name that it gave itself.
+// An attacker tries to set up an account with the victim's email address before the victim's first sign-in. The
+// attacker must not control that account afterward, and an identity is never linked to an account based on a
+// self-asserted name.
 func TestAttack30_accountPreHijacking(t *testing.T) {
 	const address = "victim@acme.example"
 	attackAsOutsider := func(t *testing.T, w *testEnv) {
@@ -127,8 +129,8 @@ func TestAttack30_accountPreHijacking(t *testing.T) {
 	})
 }
 
-// TestAttack33_justInTimeDoesNotRestoreRemovedUsers: whom SCIM deactivated or deleted does not come back by signing in, although the organization wants
-// newcomers.
+// A user who was deactivated or deleted through SCIM cannot come back by signing in, even if just-in-time provisioning
+// is enabled.
 func TestAttack33_justInTimeDoesNotRestoreRemovedUsers(t *testing.T) {
 	w := newTestEnv(t, false)
 	acme := w.addTenant("acme", "acme.example")
@@ -152,7 +154,7 @@ func TestAttack33_justInTimeDoesNotRestoreRemovedUsers(t *testing.T) {
 	acme.propose(&command.DeleteUser{ID: linked})
 	acme.propose(&command.DeleteUser{ID: unlinked})
 	wantRefused("deleted")
-	acme.provider.RemoveUser("sub-alice") // another subject for the same address does not help
+	acme.provider.RemoveUser("sub-alice") // a new subject with the same email address is refused too
 	acme.addIdPUser("sub-alice-2", "alice@acme.example", nil)
 	wantRefused("deleted, with another subject")
 	acme.addIdPUser("sub-carol", "carol@acme.example", nil)
@@ -163,7 +165,7 @@ func TestAttack33_justInTimeDoesNotRestoreRemovedUsers(t *testing.T) {
 
 const userSchema = "urn:ietf:params:scim:schemas:core:2.0:User"
 
-// provision creates a user as the identity provider does, and returns its id.
+// provision creates a user through SCIM with the given JSON fields, and returns the user's ID.
 func (x *tenant) provision(token, jsonFields string) string {
 	x.env.t.Helper()
 	a := x.doSCIM(token, http.MethodPost, "/Users", `{"schemas":["`+userSchema+`"],"active":true,`+jsonFields+`}`)
@@ -174,8 +176,8 @@ func (x *tenant) provision(token, jsonFields string) string {
 	return created.ID
 }
 
-// TestAttack34_idsAreOpaqueAndScopedToOrganization: an externalId is a text of the provider's own: no number, no id of ours, and of no other
-// organization.
+// An externalId is an opaque string that belongs to the identity provider. It is never treated as a number or as one of
+// our IDs, and no ID gives access to another organization.
 func TestAttack34_idsAreOpaqueAndScopedToOrganization(t *testing.T) {
 	w := newTestEnv(t, false)
 	acme, evil := w.addTenant("acme", "acme.example"), w.addTenant("evil", "evil.example")
@@ -228,8 +230,8 @@ func TestAttack34_idsAreOpaqueAndScopedToOrganization(t *testing.T) {
 	}
 }
 
-// TestAttack35_scimCannotTakeOverInvitedUser: SCIM has no say in people whom an owner invited and who came, and what addresses it writes into
-// its own people makes them nobody else.
+// SCIM cannot read or change an invited user who has accepted the invitation. Assigning another user's email address to
+// a SCIM user does not take over that user's account.
 func TestAttack35_scimCannotTakeOverInvitedUser(t *testing.T) {
 	w := newTestEnv(t, false)
 	acme, evil := w.addTenant("acme", "acme.example"), w.addTenant("evil", "evil.example")
@@ -269,7 +271,7 @@ func TestAttack35_scimCannotTakeOverInvitedUser(t *testing.T) {
 		}
 		t.Run("written "+address, func(t *testing.T) {
 			w.t = t
-			// The invited person still comes by a mailed code, and only they.
+			// The invited user can still sign in with an emailed code, which is sent only to them.
 			b := w.browser()
 			w.do(b, http.MethodPost, "/login/local/mail", url.Values{"email": {invitedEmail}, "organization": {"acme"}})
 			emails := w.takeEmails()
@@ -281,7 +283,7 @@ func TestAttack35_scimCannotTakeOverInvitedUser(t *testing.T) {
 			if got := w.sessionUserID(b); got != guest {
 				t.Errorf("the guest is signed in as %q", got)
 			}
-			// The other organization's person goes to the own provider, and is who they were.
+			// The other organization's user still signs in to their own account through their own identity provider.
 			b = w.browser()
 			if w.signIn(b, "victim@evil.example"); w.sessionUserID(b) != victim {
 				t.Errorf("the victim is signed in as %q", w.sessionUserID(b))
@@ -297,8 +299,8 @@ func TestAttack35_scimCannotTakeOverInvitedUser(t *testing.T) {
 	}
 }
 
-// TestAttack56_stolenSessionCannotLinkIdentity: holding somebody's session, but not what they sign in with, nobody can tie an identity of
-// their own to that person: a sign-in ties an identity to whom the provider proves, and nothing else ties one at all.
+// An attacker who has a user's session, but not their credentials, cannot link another identity to that user. Links are
+// created only by a sign-in, and only for the user whom the identity provider authenticated.
 func TestAttack56_stolenSessionCannotLinkIdentity(t *testing.T) {
 	w := newTestEnv(t, false)
 	acme := w.addTenant("acme", "acme.example")

@@ -14,7 +14,8 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// startOrgSignIn begins a sign-in and returns the address at the provider and its query.
+// startOrgSignIn starts a sign-in to an organization, and returns the identity provider's authorization URL and its
+// query parameters.
 func (w *testEnv) startOrgSignIn(b *oidctest.Browser, slug string) (*url.URL, url.Values) {
 	w.t.Helper()
 	location, page := w.startSignIn(b, url.Values{"organization": {slug}})
@@ -25,16 +26,18 @@ func (w *testEnv) startOrgSignIn(b *oidctest.Browser, slug string) (*url.URL, ur
 	return u, u.Query()
 }
 
-// rewriteQuery returns an address with other parameters; an empty value takes one away.
+// rewriteQuery returns u with its query parameters overridden by the name-value pairs. An empty value removes a
+// parameter.
 func rewriteQuery(u *url.URL, pairs ...string) string {
 	changed := *u
 	changed.RawQuery = withOverrides(u.Query(), pairs...).Encode()
 	return changed.String()
 }
 
-// TestAttack16_mixUpWithoutIssuer: evil's authorization endpoint sends a victim on to acme's provider, with the challenge
-// and the nonce of a sign-in of evil's own, and acme's provider says in no answer who it is. The code would go to evil's
-// token endpoint. It does not, because acme's provider sends no browser to evil's address.
+// Evil's authorization endpoint forwards a victim to acme's identity provider, with the code challenge and nonce of a
+// sign-in that the attacker started. Acme's identity provider does not send the iss parameter, so the code could end up
+// at evil's token endpoint. This does not happen, because acme's identity provider never redirects to evil's redirect
+// URI.
 func TestAttack16_mixUpWithoutIssuer(t *testing.T) {
 	w := newTestEnv(t, false)
 	acme, evil := w.addTenant("acme", "acme.example"), w.addTenant("evil", "evil.example")
@@ -55,7 +58,8 @@ func TestAttack16_mixUpWithoutIssuer(t *testing.T) {
 			t.Errorf("%s: the honest provider answers %d to %q", name, page.status, page.header.Get("Location"))
 		}
 	}
-	// With acme's own redirect URI there is a code, but it comes to acme's address, where evil's sign-in cannot be finished.
+	// With acme's own redirect URI, the identity provider does issue a code. But the code arrives at acme's callback,
+	// which cannot complete a sign-in that was started with evil.
 	page := w.get(victim, rewriteQuery(own, "state", victimQuery.Get("state")))
 	code := mustURL(t, page.header.Get("Location"))
 	if page.status != http.StatusSeeOther || !strings.HasPrefix(code.Path, "/signin-oidc/"+string(acme.connection)) {
@@ -69,8 +73,9 @@ func TestAttack16_mixUpWithoutIssuer(t *testing.T) {
 	}
 }
 
-// TestAttack16_sharedRedirectURIRequiresReview: somebody who wants the shared address for a provider that does not name itself is warned,
-// and so is the operator, who has to say that the provider is trusted before it comes into force.
+// An owner who requests the shared redirect URI for an identity provider that does not send the iss parameter gets a
+// warning. So does the operator, who must explicitly trust the identity provider before the connection can be
+// activated.
 func TestAttack16_sharedRedirectURIRequiresReview(t *testing.T) {
 	o := newAdminEnv(t)
 	e, withoutIss, withIss := o.newOrgFixture("acme"), admintest.NewIssuer(t), admintest.NewIssuer(t)
@@ -118,8 +123,8 @@ func TestAttack16_sharedRedirectURIRequiresReview(t *testing.T) {
 	}
 }
 
-// TestAttack16_issStaysRequiredAtSharedRedirectURI: a provider at the shared address that named itself when it was connected cannot get
-// out of it by announcing it no more.
+// If an identity provider that uses the shared redirect URI advertised the iss parameter when it was connected, the
+// parameter stays required even after the provider stops advertising it.
 func TestAttack16_issStaysRequiredAtSharedRedirectURI(t *testing.T) {
 	w := newTestEnv(t, false)
 	acme := w.addTenant("acme", "acme.example")
@@ -133,13 +138,13 @@ func TestAttack16_issStaysRequiredAtSharedRedirectURI(t *testing.T) {
 		t.Fatalf("an honest answer: %d\n%s", done.status, done.body)
 	}
 	acme.configureIdP("", oidctest.IssNotSupported)
-	w.ledger.Advance(25 * time.Hour) // its metadata is fetched anew
+	w.ledger.Advance(25 * time.Hour) // expire the cached discovery document
 	b := w.browser()
 	w.wantRefusal(b, w.get(b, w.signInUntilCallback(b, "alice@acme.example", "/")), oidc.ReasonResponseIssuer)
 }
 
-// TestAttack23_idpIgnoresPKCE: a provider that does not compare the PKCE verifier. People sign in, and a code that was
-// stolen from one browser is of no use in the sign-in of another: the nonce in its token is that of the first.
+// Users can sign in through an identity provider that does not check the PKCE verifier. A code stolen from one browser
+// is still useless in another, because its ID token contains the nonce of the first browser.
 func TestAttack23_idpIgnoresPKCE(t *testing.T) {
 	w := newTestEnv(t, false)
 	acme := w.addTenant("acme", "acme.example")
@@ -174,7 +179,7 @@ func TestAttack23_idpIgnoresPKCE(t *testing.T) {
 	}
 }
 
-// TestAttack06_nonceOfAnotherBrowser: the token is good, and was made for somebody else's sign-in with the same provider.
+// A valid ID token is rejected if it was issued for another browser's sign-in with the same identity provider.
 func TestAttack06_nonceOfAnotherBrowser(t *testing.T) {
 	w := newTestEnv(t, false)
 	acme := w.addTenant("acme", "acme.example")
@@ -195,8 +200,8 @@ func entraIssuer(tenant string) string {
 	return "https://login.microsoftonline.com/" + tenant + "/v2.0"
 }
 
-// TestAttack25_otherEntraTenant: every tenant of Entra ID has the same host and the same keys, and its administrators
-// write into its people's addresses what they like. Somebody of tenant B has the address of somebody of tenant A.
+// All Entra ID tenants share the same host and keys, and their administrators can give users any email address. Here, a
+// user of tenant B has the email address of a user of tenant A.
 func TestAttack25_otherEntraTenant(t *testing.T) {
 	c := newKnownIdPEnv(t, entraIssuer(tenantA), "acme.example")
 	victim := c.addUser(directory.SourceSCIM, "alice@acme.example", "alice@acme.example")
@@ -224,8 +229,8 @@ func TestAttack25_otherEntraTenant(t *testing.T) {
 	}
 }
 
-// TestAttack25_emailReassignedWithinTenant: a lesser administrator of tenant A itself writes a colleague's address into an account.
-// Where the colleague signed in before, the address proves nothing any more.
+// A low-privileged administrator of tenant A assigns a colleague's email address to another account. If the colleague
+// has signed in before, the address no longer gives access to the colleague's account.
 func TestAttack25_emailReassignedWithinTenant(t *testing.T) {
 	c := newKnownIdPEnv(t, entraIssuer(tenantA), "acme.example")
 	c.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.IssNotSupported}})
@@ -242,8 +247,8 @@ func TestAttack25_emailReassignedWithinTenant(t *testing.T) {
 	c.wantRefusal(b, c.signInViaOrgLink(b, "alice@acme.example"), oidc.ReasonLinkConflict)
 }
 
-// TestAttack26_multiTenantIssuerIsRejected: such an authority is refused where it is typed, before anybody is asked, and where a
-// discovery document names one.
+// A multi-tenant issuer URL is rejected when it is entered, before any request is sent to it. It is also rejected if a
+// discovery document names it as the issuer.
 func TestAttack26_multiTenantIssuerIsRejected(t *testing.T) {
 	o := newAdminEnv(t)
 	e, issuer := o.newOrgFixture("acme"), admintest.NewIssuer(t)
@@ -282,8 +287,8 @@ func TestAttack26_multiTenantIssuerIsRejected(t *testing.T) {
 	}
 }
 
-// TestAttack27_googleAccountOutsideHostedDomain: everybody in the world has an account at Google, and the same issuer. Only the hosted domain
-// tells whose account it is.
+// Anyone can have a Google account, and all accounts have the same issuer. Only the hosted domain (the hd claim) shows
+// which organization an account belongs to.
 func TestAttack27_googleAccountOutsideHostedDomain(t *testing.T) {
 	c := newKnownIdPEnv(t, "https://accounts.google.com", "acme.example", "acme.test")
 	c.addUser(directory.SourceSCIM, "alice@acme.example", "alice@acme.example")

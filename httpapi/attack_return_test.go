@@ -16,16 +16,16 @@ import (
 	"domicile/test/attacks/redirect"
 )
 
-// returnURLInput is one way by which a return address comes in, and where it shows.
+// returnURLInput is one place where the server accepts a return URL.
 type returnURLInput struct {
 	name         string
-	submit       func(b *oidctest.Browser, target string) string // where the browser is sent in the end, or what a page would send it to
-	stripsOrigin bool                                            // an address of our own origin is taken for its path
-	maxLen       int                                             // bytes that an address may have there; 0: any number
+	submit       func(b *oidctest.Browser, target string) string // returns the final redirect target, or the one that a page carries forward
+	stripsOrigin bool                                            // absolute URLs of our own origin are reduced to their path
+	maxLen       int                                             // maximum URL length in bytes; 0 means unlimited
 }
 
-// TestAttack45_openRedirectCorpus: more than a thousand return addresses wherever one is taken, when a sign-in begins and when it ends.
-// None leads a browser to another origin, and what is let through is let through as it is.
+// The test submits more than a thousand return URLs to every place that accepts one, at both the start and the end of a
+// sign-in. None may redirect the browser to another origin, and accepted URLs must be used unchanged.
 func TestAttack45_openRedirectCorpus(t *testing.T) {
 	t.Parallel()
 	w := newTestEnv(t, false)
@@ -71,7 +71,8 @@ func TestAttack45_openRedirectCorpus(t *testing.T) {
 	}
 }
 
-// checkStaysOnOrigin follows an address that was let through, which need not be there, and the redirects of our own that come of it.
+// checkStaysOnOrigin opens an accepted URL, which need not exist, and checks that any further redirects stay on our
+// origin.
 func (w *testEnv) checkStaysOnOrigin(b *oidctest.Browser, base *url.URL, target string) {
 	w.t.Helper()
 	for range 3 {
@@ -90,17 +91,18 @@ func (w *testEnv) checkStaysOnOrigin(b *oidctest.Browser, base *url.URL, target 
 	}
 }
 
-// returnURLInputs take return addresses. The sign-in of those that end one is walked all the way.
+// returnURLInputs returns all places that accept a return URL. If the URL is used only at the end of a sign-in, the
+// submit function runs the whole sign-in.
 func (w *testEnv) returnURLInputs(x *tenant) []returnURLInput {
 	finish := func(b *oidctest.Browser, page reply) string {
 		location := w.get(b, w.authenticateAtIdP(b, page.header.Get("Location"), "alice@acme.example")).header.Get("Location")
-		if strings.HasPrefix(location, "/login/back/") { // where a long one waits
+		if strings.HasPrefix(location, "/login/back/") { // long return URLs take an extra redirect
 			location = w.get(b, location).header.Get("Location")
 		}
 		return location
 	}
 	query := func(path, name, target string) string { return path + "?" + url.Values{name: {target}}.Encode() }
-	returnURLOf := func(page reply) string { // what the sign-in page is told; an absolute address is wrapped up in a path
+	returnURLOf := func(page reply) string { // decodes the return_to parameter, in which absolute URLs are wrapped in a local path
 		returnTo := parseURLOrEmpty(page.header.Get("Location")).Query().Get("return_to")
 		if wrapped, ok := strings.CutPrefix(returnTo, "/auth/start?to="); ok {
 			text, _ := base64.RawURLEncoding.DecodeString(wrapped)
@@ -147,7 +149,7 @@ func (w *testEnv) returnURLInputs(x *tenant) []returnURLInput {
 
 var returnToFieldPattern = regexp.MustCompile(`name="return_to" value="([^"]*)"`)
 
-// returnToInPage is the return address that a page sends on; without one the sign-in leads to the front page.
+// returnToInPage returns the value of the page's return_to field, or the default "/" if the page has none.
 func returnToInPage(page reply) string {
 	if found := returnToFieldPattern.FindStringSubmatch(page.body); found != nil {
 		return html.UnescapeString(found[1])
@@ -155,7 +157,8 @@ func returnToInPage(page reply) string {
 	return "/"
 }
 
-// overwriteReturnURL gives the browser's only sign-in under way another return address, as a node with a fault could have.
+// overwriteReturnURL replaces the return URL in the cookie of the browser's only pending sign-in. It simulates a buggy
+// node that stored the URL without validating it.
 func (w *testEnv) overwriteReturnURL(b *oidctest.Browser, target string) {
 	w.t.Helper()
 	cookies := w.cookies(b, "domicile_tx_")
@@ -184,8 +187,7 @@ func (w *testEnv) overwriteReturnURL(b *oidctest.Browser, target string) {
 	b.SetCookies(w.serverURL(), cookies)
 }
 
-// TestAttack45_applicationURIsMustMatchExactly: where an application is answered, and where people go after they signed out of it, are addresses that
-// were registered, letter by letter.
+// An application's redirect URI and post-logout redirect URI must exactly match a registered URI.
 func TestAttack45_applicationURIsMustMatchExactly(t *testing.T) {
 	s := newAppEnv(t, false)
 	registered := []string{shopLogoutURI, "https://shop.example/"}

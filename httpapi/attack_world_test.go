@@ -11,7 +11,7 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// hostRewriter stands for the name service: what is asked of a known host goes to a listener on loopback.
+// hostRewriter is a transport that stands in for DNS. It sends requests for known hosts to loopback listeners.
 type hostRewriter struct {
 	hosts     map[string]string // host:port by host
 	onRequest func(*http.Request)
@@ -29,7 +29,7 @@ func (d *hostRewriter) RoundTrip(r *http.Request) (*http.Response, error) {
 	return d.next.RoundTrip(r)
 }
 
-// useHostRewriter makes the nodes anew, so that what they ask of providers takes a detour.
+// useHostRewriter replaces the nodes with new ones that send their requests to identity providers through d.
 func (w *testEnv) useHostRewriter(d *hostRewriter) {
 	w.t.Helper()
 	outbound := *w.parts.Providers.HTTP()
@@ -38,14 +38,16 @@ func (w *testEnv) useHostRewriter(d *hostRewriter) {
 	w.replaceNodes(2)
 }
 
-// knownIdPEnv is a world in which one provider has a name that the product knows.
+// knownIdPEnv is a test region whose fake identity provider has the host name of a well-known one, such as Google or
+// Entra ID.
 type knownIdPEnv struct {
 	*testEnv
 	*tenant
 	hosts map[string]string
 }
 
-// newKnownIdPEnv makes a world whose only organization has its provider at an issuer of a known host.
+// newKnownIdPEnv creates a test region with one organization, whose identity provider has the given well-known issuer
+// URL.
 func newKnownIdPEnv(t *testing.T, issuer string, domains ...string) *knownIdPEnv {
 	t.Helper()
 	w := newTestEnv(t, false)
@@ -77,7 +79,7 @@ func newKnownIdPEnv(t *testing.T, issuer string, domains ...string) *knownIdPEnv
 	return c
 }
 
-// browser knows the same hosts.
+// browser returns a browser that rewrites the same hosts as the nodes do.
 func (c *knownIdPEnv) browser() *oidctest.Browser {
 	plain := &http.Transport{TLSClientConfig: c.testEnv.clientTLSConfig(), DisableKeepAlives: true}
 	return oidctest.NewBrowser(&hostRewriter{hosts: c.hosts, next: plain})
@@ -93,14 +95,14 @@ func freeAddress(t *testing.T) string {
 	return listener.Addr().String()
 }
 
-// enableSCIM gives a tenant a SCIM bearer token.
+// enableSCIM enables SCIM for the tenant and returns a new SCIM token.
 func (x *tenant) enableSCIM() string {
 	x.env.t.Helper()
 	x.updateOrg(func(f *command.OrganizationFields) { f.SCIM = directory.SCIMActive })
 	return x.env.createSCIMToken(x.id)
 }
 
-// doSCIM asks as a tenant's identity provider does.
+// doSCIM sends a SCIM request, as the tenant's identity provider would.
 func (x *tenant) doSCIM(token, method, path, body string) reply {
 	x.env.t.Helper()
 	return x.env.send(method, x.env.server.URL+"/scim/v2/"+string(x.id)+path, "application/scim+json", body, "Authorization", "Bearer "+token)

@@ -12,14 +12,15 @@ import (
 	"domicile/internal/api"
 )
 
-// provisionEmployee provisions somebody with attributes, and returns the id.
+// provisionEmployee provisions a user with a title and a department, and returns the user's ID.
 func (e *orgFixture) provisionEmployee() string {
 	const enterprise = "urn:ietf:params:scim:schemas:extension:enterprise:2.0:User"
 	return e.mustSCIM("POST", "/Users", `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User","`+enterprise+`"],"userName":"ada@acme.example",
 		"emails":[{"value":"ada@acme.example"}],"name":{"givenName":"Ada"},"title":"<Analyst>","`+enterprise+`":{"department":"Sums"}}`)["id"].(string)
 }
 
-// newRegionKeyHeader makes a key of the region from its JSON members, and returns it as a header.
+// newRegionKeyHeader creates a region-wide API key with the given JSON fields, and returns it as an Authorization
+// header value.
 func (o *adminEnv) newRegionKeyHeader(jsonFields string) string {
 	return "Bearer " + o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: "/api/v1/keys", body: `{"name":"Mirror",` + jsonFields + `}`})["key"].(string)
 }
@@ -32,7 +33,7 @@ func fetchJSON[T any](o *adminEnv, a adminRequest) (result T) {
 	return result
 }
 
-// lastUserEvent returns the last event that has somebody's record.
+// lastUserEvent returns the most recent user.* event for the given user.
 func (e *orgFixture) lastUserEvent(user, key string) (last api.Event) {
 	for _, event := range fetchJSON[api.Events](e.env, adminRequest{method: "GET", path: e.path + "/events?after=oldest", token: key}).Events {
 		if strings.HasPrefix(event.Type, "user.") && event.User.ID == user {
@@ -92,7 +93,8 @@ func TestAttributes_areDisclosedOnlyIfListed(t *testing.T) {
 	e.submitAsOwner("/attributes", url.Values{"do": {"release"}, "name": {"title"}})
 	checkAttributes(listing, `{"department":"Sums","title":"\u003cAnalyst\u003e"}`)
 
-	// A key hands on only what it gets itself, also by moving a webhook.
+	// An API key can grant access only to attributes that it can read itself. This also applies to changing a webhook's
+	// URL.
 	hook := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: "/api/v1/webhooks", body: `{"name":"x","url":"https://127.0.0.1:1/","paused":true,"attributes":["manager"]}`})
 	for _, a := range []adminRequest{
 		{method: "POST", path: "/api/v1/keys", body: `{"name":"x","rights":["people:read"],"attributes":["manager"]}`},
@@ -108,7 +110,7 @@ func TestAttributes_areDisclosedOnlyIfListed(t *testing.T) {
 	}
 }
 
-// Whoever matches rows by address needs to know whether the organization speaks for it.
+// Applications that match users by email address need to know whether the organization owns the address's domain.
 func TestEvents_emailVerifiedFollowsDomains(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")

@@ -11,21 +11,24 @@ import (
 	"domicile/internal/ui"
 )
 
-// A page shows the brand of the organization that its request is about. That is one which the visitor named, or is signed in to; never one that
-// we found by a person's address, because the page would tell who is where.
+// A page shows the brand of the organization that the user named in the request or is signed in to. It never shows the
+// brand of an organization that was found by looking up a user's email address, because that would reveal which
+// organization the user belongs to.
 const (
-	keyBrandOrganization   = "about"   // in the request's context: what the handler said
-	keySessionOrganization = "session" // the organization of whoever is signed in
+	keyBrandOrganization   = "about"   // context key for the organization that the handler selected
+	keySessionOrganization = "session" // context key for the organization of the signed-in user
 
-	// brandCookie takes the organization to the next page where that has nothing else to know it by: the one for a code, and the one after signing out.
+	// brandCookie passes the organization to pages that cannot otherwise determine it: the page for entering a code,
+	// and the page shown after signing out.
 	brandCookie = "domicile_brand"
 	brandMaxAge = 15 * time.Minute
 )
 
-// setBrandOrganization says which organization the answer is about, by a name that brand.Finder takes; empty: none.
+// setBrandOrganization selects the organization whose brand the response shows. name is any name that brand.Finder
+// accepts, or "" for no organization.
 func setBrandOrganization(c *gin.Context, name string) { c.Set(keyBrandOrganization, name) }
 
-// brandOrganization returns a name of the organization that a request is about; empty: none is known.
+// brandOrganization returns a name of the organization whose brand the response should show, or "" if it is unknown.
 func (a *server) brandOrganization(c *gin.Context) string {
 	if name, ok := c.Get(keyBrandOrganization); ok {
 		return name.(string)
@@ -34,15 +37,15 @@ func (a *server) brandOrganization(c *gin.Context) string {
 	if token := c.Param("token"); token != "" && a.Local != nil {
 		named = string(a.Local.OrganizationOf(token))
 	}
-	if strings.HasPrefix(c.FullPath(), pathLogin) { // whoever signs in may be signed in elsewhere
+	if strings.HasPrefix(c.FullPath(), pathLogin) { // ignore the current session, which may belong to another organization
 		return cmp.Or(named, a.resolveSlug(c, c.Request.Form.Get("organization"), true))
 	}
 	return cmp.Or(named, c.GetString(keySessionOrganization))
 }
 
-// applyBrand returns a page in the brand that it is to show.
+// applyBrand returns page with the brand of the request's organization.
 func (a *server) applyBrand(c *gin.Context, page ui.Page) ui.Page {
-	if login, ok := page.(ui.Login); ok { // without an organization it is for everybody
+	if login, ok := page.(ui.Login); ok { // the general sign-in page has no slug and shows no organization's brand
 		setBrandOrganization(c, login.Slug)
 	}
 	name := a.brandOrganization(c)
@@ -52,7 +55,8 @@ func (a *server) applyBrand(c *gin.Context, page ui.Page) ui.Page {
 	return ui.WithBrand(page, a.brands.Find(c.Request.Context(), name))
 }
 
-// saveBrand leaves the organization with the browser, if it has a brand, for a page that calls restoreBrand.
+// saveBrand stores the request's organization in a cookie if the organization has a brand. A later page reads the
+// cookie with restoreBrand.
 func (a *server) saveBrand(c *gin.Context) {
 	if o, ok := a.brands.Owner(c.Request.Context(), a.brandOrganization(c)); ok {
 		a.setCookie(c, a.cookieName(brandCookie), o.Slug, brandMaxAge)
@@ -61,12 +65,13 @@ func (a *server) saveBrand(c *gin.Context) {
 	}
 }
 
-// restoreBrand makes the answer one about the organization that saveBrand left.
+// restoreBrand selects the brand of the organization that saveBrand stored.
 func (a *server) restoreBrand(c *gin.Context) {
 	setBrandOrganization(c, cookieValue(c.Request, a.cookieName(brandCookie)))
 }
 
-// brandedLink returns a link to a page where sign-in begins so that the brand stays. Other links stay as they are.
+// brandedLink rewrites a link to a sign-in page so that the page shows the current brand. It returns other links
+// unchanged.
 func (a *server) brandedLink(c *gin.Context, link string) string {
 	o, branded := a.brands.Owner(c.Request.Context(), a.brandOrganization(c))
 	to, err := url.Parse(link)
@@ -87,7 +92,7 @@ func (a *server) brandedLink(c *gin.Context, link string) string {
 	return to.String()
 }
 
-// getBrandAsset answers GET /static/brands/:organization/:file.
+// getBrandAsset handles GET /static/brands/:organization/:file.
 func (a *server) getBrandAsset(c *gin.Context) error {
 	asset, ok := a.brands.Asset(c.Request.Context(), c.Param("organization"), c.Param("file"))
 	return sendAsset(c, asset, ok)

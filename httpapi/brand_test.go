@@ -27,7 +27,7 @@ func (x *tenant) setBrand() {
 	x.propose(&command.PutBrand{BrandFields: directory.BrandFields{Name: brandName, Color: "#7a1fa2", Logo: brandLogo}})
 }
 
-// wantBrand checks whether a page has the brand of tenant.setBrand, or nothing of it.
+// wantBrand checks that a page shows the brand from setBrand if want is true, and no part of it otherwise.
 func wantBrand(t *testing.T, what string, page reply, want bool) {
 	t.Helper()
 	for _, part := range []string{"Harbour &lt;Cloud&gt;", "/logo.", "/brand."} {
@@ -105,7 +105,7 @@ func TestBrand_appearsDuringLocalSignIn(t *testing.T) {
 		t.Errorf("letters %+v", emails)
 	}
 	for _, c := range []struct{ email, organization string }{{invitedEmail, "acme"}, {invitedEmail, ""}, {"nobody@contractor.org", "acme"}} {
-		p.post(b, "/login/local/mail", url.Values{"email": {c.email}, "organization": {c.organization}}) // pages do not tell who is invited where
+		p.post(b, "/login/local/mail", url.Values{"email": {c.email}, "organization": {c.organization}}) // the brand must not reveal which organization invited the user
 		wantBrand(t, fmt.Sprint("the code for ", c), p.getPage(b, "/login/local/code"), c.organization != "")
 		wantBrand(t, fmt.Sprint("a wrong code for ", c), p.post(b, "/login/local/code", url.Values{"code": {"00000000"}}), c.organization != "")
 	}
@@ -165,14 +165,14 @@ func TestBrand_isEditableInConsole(t *testing.T) {
 		for name := range form {
 			_ = parts.WriteField(name, form.Get(name))
 		}
-		to, _ := parts.CreateFormFile("logo", strings.Repeat("x", min(len(file), 1))) // without a file, browsers send one without a name
+		to, _ := parts.CreateFormFile("logo", strings.Repeat("x", min(len(file), 1))) // if no file is selected, browsers send a part with an empty file name
 		_, _ = to.Write([]byte(file))
 		_ = parts.Close()
 		return o.do(adminRequest{method: "POST", path: page, body: body.String(), contentType: parts.FormDataContentType()})
 	}
 	save(brandLogo, "name", brandName)
 	wantBrand(t, "saved without a file", save("", "color", "navy"), true)
-	if got := e.openPage(""); len(brandAssetPattern.FindAllString(got.body, -1)) != 3 { // icon, colours and logo
+	if got := e.openPage(""); len(brandAssetPattern.FindAllString(got.body, -1)) != 3 { // icon, colors and logo
 		t.Errorf("the owner's console:\n%s", got.body)
 	}
 	wantBrand(t, "the region's console", o.do(adminRequest{method: "GET", path: "/region"}), false)
@@ -191,7 +191,7 @@ func TestBrand_isEditableInConsole(t *testing.T) {
 	wantBrand(t, "removed", do("do=remove&sure=yes"), false)
 }
 
-// The stored logo is not checked again: one from an earlier release may not pass.
+// The stored logo is not validated again, because a logo that an earlier release accepted may fail the current checks.
 func TestBrand_storedLogoDoesNotBlockOtherChanges(t *testing.T) {
 	t.Parallel()
 	o := newAdminEnv(t)

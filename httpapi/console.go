@@ -26,13 +26,13 @@ const (
 
 	languageCookie = "language"
 	languageMaxAge = 365 * 24 * time.Hour
-	flashCookie    = "said" // what a form did, for the page after it
+	flashCookie    = "said" // result message of a form, shown on the next page
 	flashMaxAge    = time.Minute
-	createdCookie  = "made" // the form that made what a page shows once
+	createdCookie  = "made" // digest of the last form that created a secret that is shown only once
 	createdMaxAge  = 24 * time.Hour
 )
 
-// consoleRoutes are the pages of the console. A page's forms are sent to its own address.
+// consoleRoutes returns the routes of the console. Each page's forms are posted to the page's own URL.
 func (a *server) consoleRoutes() []route {
 	routes := []route{
 		{http.MethodGet, pathConsole, classSignIn, a.openConsole, nil},
@@ -55,7 +55,8 @@ func (a *server) pageRoutes(root string, all []pages.Page) []route {
 	return routes
 }
 
-// managementLinks lists where somebody may manage something: the organization, or else the teams that they administer.
+// managementLinks returns links to what the user can manage: the organization, or else the teams that the user
+// administers.
 func (a *server) managementLinks(ctx context.Context, principal oidc.Principal) ([]ui.Destination, error) {
 	caller, err := a.Console.CallerBySession(ctx, principal.User, principal.Session)
 	if err != nil {
@@ -72,7 +73,8 @@ func (a *server) managementLinks(ctx context.Context, principal oidc.Principal) 
 	return links, err
 }
 
-// callerOrganization finds the organization in which somebody acts; nil: the region. Where a session and a link differ it is that of the session.
+// callerOrganization returns the caller and the caller's organization, which is nil if the caller acts on the whole
+// region. If the browser has both a session and a link cookie, the session takes precedence.
 func (a *server) callerOrganization(c *gin.Context) (*directory.Organization, api.Caller, error) {
 	caller, err := a.authenticateCaller(c, func(api.Caller) bool { return false })
 	if err != nil || caller.Organization == "" {
@@ -82,7 +84,7 @@ func (a *server) callerOrganization(c *gin.Context) (*directory.Organization, ap
 	return o, caller, err
 }
 
-// openConsole answers GET /console: the way to the pages of one's own organization, or of the region.
+// openConsole handles GET /console. It redirects to the console of the caller's organization, or to that of the region.
 func (a *server) openConsole(c *gin.Context) error {
 	o, caller, err := a.callerOrganization(c)
 	switch {
@@ -97,7 +99,8 @@ func (a *server) openConsole(c *gin.Context) error {
 	}
 }
 
-// authorizePage finds out who looks at a page, and whose it is. Somebody who has to sign in first has been answered.
+// authorizePage authenticates the caller, finds the organization that the page belongs to, and checks that the caller
+// may open the page. If handled is true, a response was already written, such as a redirect to the sign-in page.
 func (a *server) authorizePage(c *gin.Context, page *pages.Page) (v *pages.Request, handled bool, err error) {
 	slug := c.Param("organization")
 	if move, moved := a.Console.FindMoved(c.Request.Context(), slug); moved {
@@ -134,7 +137,8 @@ func (a *server) authorizePage(c *gin.Context, page *pages.Page) (v *pages.Reque
 	}, false, nil
 }
 
-// resolvePageOrganization finds whose pages are at a slug: an organization's, or without a slug the region's, which are for the operator.
+// resolvePageOrganization returns the organization with the given slug, if the caller has access to it. An empty slug
+// selects the region's pages, which only the operator may open.
 func (a *server) resolvePageOrganization(c *gin.Context, caller api.Caller, slug string) (pages.Organization, error) {
 	if slug == "" {
 		if caller.Authority != api.Operator {
@@ -152,7 +156,7 @@ func (a *server) resolvePageOrganization(c *gin.Context, caller api.Caller, slug
 	return pages.Organization{ID: string(o.ID), Slug: o.Slug, Name: o.Name, Suspended: o.Suspended}, nil
 }
 
-// renderOperatorSignIn says how the operator comes in.
+// renderOperatorSignIn renders a page that explains how the operator signs in.
 func (a *server) renderOperatorSignIn(c *gin.Context) error {
 	return a.render(c, http.StatusUnauthorized, ui.Message{
 		Frame: a.frame("For the operator"), Tone: ui.ToneNotice, Heading: "For the operator of this region",
@@ -161,7 +165,7 @@ func (a *server) renderOperatorSignIn(c *gin.Context) error {
 	})
 }
 
-// pageCSVHandler answers with what a page lists as a file for spreadsheets.
+// pageCSVHandler returns a handler that exports the list on a page as CSV.
 func (a *server) pageCSVHandler(page *pages.Page) handler {
 	return func(c *gin.Context) error {
 		v, handled, err := a.authorizePage(c, page)
@@ -176,7 +180,7 @@ func (a *server) pageCSVHandler(page *pages.Page) handler {
 	}
 }
 
-// pageGetHandler answers GET of a page.
+// pageGetHandler returns the GET handler of a console page.
 func (a *server) pageGetHandler(all []pages.Page, page *pages.Page) handler {
 	return func(c *gin.Context) error {
 		v, handled, err := a.authorizePage(c, page)
@@ -184,12 +188,12 @@ func (a *server) pageGetHandler(all []pages.Page, page *pages.Page) handler {
 			return err
 		}
 		flash, undo := a.popFlash(c)
-		if created := a.lastCreateForm(c); strings.HasPrefix(created, shortHash(c.Request.URL.Path)) { // from here on, the same form is meant anew
+		if created := a.lastCreateForm(c); strings.HasPrefix(created, shortHash(c.Request.URL.Path)) { // from now on, submitting the same form is a new request, not a reload
 			a.deleteCookie(c, a.cookieName(createdCookie))
 		}
 		v.Context = ledger.WithSharedView(v.Context)
 		data, err := page.Show(v)
-		if directory.KindOf(err) == directory.KindInvalid && len(v.Query) > 0 { // nobody can search for that
+		if directory.KindOf(err) == directory.KindInvalid && len(v.Query) > 0 { // the search parameters are invalid
 			v.Query = url.Values{}
 			return a.renderPageWithErrors(c, all, page, v, err, "")
 		}
@@ -200,8 +204,9 @@ func (a *server) pageGetHandler(all []pages.Page, page *pages.Page) handler {
 	}
 }
 
-// pagePostHandler answers POST of a page: it does what the pressed button says, and goes on with a GET, so that nothing is sent twice. What is
-// refused is shown again as it was typed.
+// pagePostHandler returns the POST handler of a console page. The handler runs the action of the button that was
+// clicked and then redirects, so that reloading the page does not submit the form twice. A rejected form is shown again
+// with the user's input.
 func (a *server) pagePostHandler(all []pages.Page, page *pages.Page) handler {
 	return func(c *gin.Context) error {
 		if err := parseMultipartForm(c.Request); err != nil {
@@ -216,7 +221,7 @@ func (a *server) pagePostHandler(all []pages.Page, page *pages.Page) handler {
 			return err
 		}
 		v.Form = c.Request.PostForm
-		if back := v.Form.Get("back"); back != "" { // from a question to the form that asked it
+		if back := v.Form.Get("back"); back != "" { // return from a confirmation page to the original form
 			v.Form.Set("do", back)
 			return a.renderPageWithInput(c, all, page, v)
 		}
@@ -256,7 +261,8 @@ func (a *server) pagePostHandler(all []pages.Page, page *pages.Page) handler {
 	}
 }
 
-// lastCreateForm returns the form that made what the browser was shown last, and once: when it is sent again, the page was loaded again.
+// lastCreateForm returns the digest of the last form that created a secret that is shown only once. If the same form
+// arrives again, the user has reloaded the page.
 func (a *server) lastCreateForm(c *gin.Context) string {
 	return cookieValue(c.Request, a.cookieName(createdCookie))
 }
@@ -266,12 +272,13 @@ func shortHash(text string) string {
 	return base64.RawURLEncoding.EncodeToString(sum[:16])
 }
 
-// correctableKinds are the refusals that the page itself tells, for people to try again.
+// correctableKinds are the kinds of errors that are shown on the form's own page, so that the user can correct the
+// input and try again.
 var correctableKinds = []directory.Kind{
 	directory.KindInvalid, directory.KindNotFound, directory.KindConflict, directory.KindForbidden, directory.KindStale, directory.KindTooLarge,
 }
 
-// withLayout surrounds what a page shows.
+// withLayout adds the console's layout, such as the title, menu and caller, to the content of a page.
 func (a *server) withLayout(c *gin.Context, all []pages.Page, page *pages.Page, v *pages.Request, content ui.Console) ui.Console {
 	content.Frame, content.Home, content.Organization = a.frame(page.Title), pages.Home(all, v.Caller, v.Organization.Slug), v.Organization.Name
 	content.Person, content.Menu, content.Self = v.Caller.Name, v.Menu(all, page), c.Request.URL.RequestURI()
@@ -280,7 +287,8 @@ func (a *server) withLayout(c *gin.Context, all []pages.Page, page *pages.Page, 
 	return content
 }
 
-// redirectWithFlash sends the browser to the page after a form, which tells what was done.
+// redirectWithFlash redirects the browser after a successful form submission. The next page shows the result as a flash
+// message.
 func (a *server) redirectWithFlash(c *gin.Context, v *pages.Request, page *pages.Page, done pages.Result) error {
 	if done.Text != "" {
 		language := a.language(c)
@@ -301,7 +309,7 @@ func (a *server) redirectWithFlash(c *gin.Context, v *pages.Request, page *pages
 	return redirect(c, v.URL(done.Redirect))
 }
 
-// flashSeparator stands between what a form did and the address that takes it back.
+// flashSeparator separates a flash message from the URL of the page that undoes the action.
 const flashSeparator = "\x00"
 
 func (a *server) setFlash(c *gin.Context, text string) {
@@ -322,12 +330,12 @@ func (a *server) popFlash(c *gin.Context) (text, undo string) {
 	return text, undo
 }
 
-// language is that of the browser, unless the person chose another.
+// language returns the language that the user selected, or else the browser's preferred language.
 func (a *server) language(c *gin.Context) *ui.Language {
 	return a.pages.LanguageFor(cookieValue(c.Request, a.cookieName(languageCookie)), c.Request.Header.Get("Accept-Language"))
 }
 
-// setLanguage answers POST /language, from the foot of each page.
+// setLanguage handles POST /language, which the form in the footer of each page submits.
 func (a *server) setLanguage(c *gin.Context) error {
 	formValue, handled, err := a.parseForm(c)
 	if handled {
@@ -337,7 +345,7 @@ func (a *server) setLanguage(c *gin.Context) error {
 	return redirect(c, oidc.SanitizeReturnTo(formValue("page")))
 }
 
-// unknownActionError refuses a form that asks for nothing the page offers.
+// unknownActionError returns the error for a form whose action the page does not support.
 func unknownActionError() error {
 	return directory.Errorf(directory.KindInvalid, "", "this page does not support this action")
 }

@@ -14,7 +14,7 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// newTenantWithOwner is a tenant with an owner who is signed in.
+// newTenantWithOwner returns a test region, a tenant in it, and a browser in which the tenant's owner is signed in.
 func newTenantWithOwner(t *testing.T) (*testEnv, *tenant, *oidctest.Browser) {
 	t.Helper()
 	w := newTestEnv(t, false)
@@ -25,7 +25,7 @@ func newTenantWithOwner(t *testing.T) (*testEnv, *tenant, *oidctest.Browser) {
 	return w, x, b
 }
 
-// checkConsolePage opens a page of the console and checks what it has on it.
+// checkConsolePage opens a console page and checks that it contains every string in present and none in absent.
 func (x *tenant) checkConsolePage(b *oidctest.Browser, path string, present, absent []string) reply {
 	x.env.t.Helper()
 	page := x.env.get(b, "/console/acme"+path)
@@ -42,7 +42,7 @@ func (x *tenant) checkConsolePage(b *oidctest.Browser, path string, present, abs
 	return page
 }
 
-// submitConsoleForm sends a form of the console, and goes where the answer leads.
+// submitConsoleForm posts a console form and follows the redirect, if there is one.
 func (x *tenant) submitConsoleForm(b *oidctest.Browser, path string, form url.Values) reply {
 	x.env.t.Helper()
 	got := x.env.do(b, http.MethodPost, path, form)
@@ -52,7 +52,8 @@ func (x *tenant) submitConsoleForm(b *oidctest.Browser, path string, form url.Va
 	return got
 }
 
-// The form for a change of a connection, sent as it is, changes nothing, whatever happens until it is in force.
+// Submitting the edit form of a connection unchanged has no effect, even if the organization's settings change before
+// the request is activated.
 func TestConsole_uneditedConnectionFormChangesNothing(t *testing.T) {
 	w, x, b := newTenantWithOwner(t)
 	page := "/console/acme/connect/generic?connection=" + string(x.connection)
@@ -90,7 +91,8 @@ func TestConsole_uneditedConnectionFormChangesNothing(t *testing.T) {
 	}
 }
 
-// A connection that never signed anybody in says so, where it is and on the overview, and so does one with a domain that nobody proved.
+// The sign-in page and the overview point out a connection that has never been used. The sign-in page also lists the
+// connection's unverified domains.
 func TestConsole_flagsUnusedConnection(t *testing.T) {
 	_, x, b := newTenantWithOwner(t)
 	x.checkConsolePage(b, "/sign-in", nil, []string{"Nobody has signed in through this connection yet"})
@@ -99,10 +101,11 @@ func TestConsole_flagsUnusedConnection(t *testing.T) {
 	x.checkConsolePage(b, "", []string{"Nobody has signed in through " + strings.TrimPrefix(other.provider.Issuer(), "https://")}, nil)
 }
 
-// Whoever is refused at an emergency address is refused for that, in the log as in a test.
+// The log and the test sign-in both report the specific reason for a refusal, for example that the email address is a
+// break-glass address.
 func TestConsole_reportsSpecificRefusalReason(t *testing.T) {
 	w, x, _ := newTenantWithOwner(t)
-	sub := x.addSubsidiary("sub.example") // takes newcomers
+	sub := x.addSubsidiary("sub.example") // has just-in-time provisioning enabled
 	x.setBreakGlass("it@acme.example")
 	sub.addIdPUser("it", "it@acme.example", nil)
 	sub.addIdPUser("far", "far@else.example", nil)
@@ -131,7 +134,7 @@ func TestConsole_reportsSpecificRefusalReason(t *testing.T) {
 	}
 }
 
-// A guest sees nothing of whether an emergency address is ready, because a guest may not know.
+// The holder of a setup link is not allowed to see whether a break-glass address has been set up.
 func TestConsole_hidesBreakGlassStatusFromSetupLinks(t *testing.T) {
 	w, x, b := newTenantWithOwner(t)
 	x.setBreakGlass("it@acme.example")
@@ -148,8 +151,8 @@ func TestConsole_hidesBreakGlassStatusFromSetupLinks(t *testing.T) {
 	x.checkConsolePage(guest, "/sign-in", []string{"it@acme.example"}, []string{">ready", "sign-in not set up yet", "Disable"})
 }
 
-// A refused new secret is spoken of until it is over, the overview is red while the last person was refused and says why, and it says when the
-// operator asks for changes.
+// The warning about a rejected client secret stays until the secret is replaced. The overview is red, and shows the
+// reason, as long as the most recent sign-in was refused. It also reports when the operator has requested changes.
 func TestConsole_warningsStayUntilResolved(t *testing.T) {
 	w, x, b := newTenantWithOwner(t)
 	const secretWarning, red = "rejects the new", `<span class="dot bad">`
@@ -180,7 +183,8 @@ func TestConsole_warningsStayUntilResolved(t *testing.T) {
 	x.checkConsolePage(b, "", []string{"The operator has requested changes to your request for Head office."}, nil)
 }
 
-// An owner tests a connection and switches it off and on where it is shown, and learns first who could not sign in any more.
+// An owner can test and disable a connection on the page that lists it. Before it is disabled, the console shows who
+// would no longer be able to sign in.
 func TestConsole_confirmsBeforeDisablingConnection(t *testing.T) {
 	w, x, b := newTenantWithOwner(t)
 	x.addProvisionedUser("bob", "bob@acme.example")
@@ -209,7 +213,7 @@ func (x *tenant) storedConnection() *directory.Connection {
 	return c
 }
 
-// The form has what the API has, and the page leads to setup links.
+// The connection form offers the same settings as the API, and the sign-in page links to the setup links.
 func TestConsole_connectionFormAcceptsAdvancedSettings(t *testing.T) {
 	w, x, b := newTenantWithOwner(t)
 	x.checkConsolePage(b, "/sign-in", []string{`href="keys#links"`}, nil)
@@ -228,7 +232,7 @@ func TestConsole_connectionFormAcceptsAdvancedSettings(t *testing.T) {
 	}
 }
 
-// All that is wrong with the form stands at its fields, and the secret need not be typed again.
+// The form shows each validation error next to its field, and the client secret does not have to be entered again.
 func TestConsole_connectionFormShowsAllErrors(t *testing.T) {
 	w, x, b := newTenantWithOwner(t)
 	page := "/console/acme/connect/generic"
@@ -254,8 +258,9 @@ func TestConsole_connectionFormShowsAllErrors(t *testing.T) {
 	}
 }
 
-// A connection that names no domain has all of them. The form of a second connection suggests none of these: submitted unchanged, it redirects
-// nobody, and the page says that nobody is led to the new connection.
+// A connection without domains covers all of the organization's domains. The form for a second connection does not
+// prefill any of them, so submitting it unchanged reroutes no users. The page then says that the new connection is not
+// used.
 func TestConsole_secondConnectionDoesNotTakeOverDomains(t *testing.T) {
 	w, x, b := newTenantWithOwner(t)
 	form := defaultFormValues(t, reply{body: w.get(b, "/console/acme/connect/generic").body}, "create")
@@ -271,7 +276,8 @@ func TestConsole_secondConnectionDoesNotTakeOverDomains(t *testing.T) {
 	x.checkConsolePage(b, "/sign-in", []string{"all verified domains that no other connection uses"}, nil)
 }
 
-// A change that is under way is gone on with, from the connection and from a form that was opened before.
+// If a change to a connection is pending, the connection links to that request. So does the error page for a form that
+// was opened earlier.
 func TestConsole_linksToPendingConnectionChange(t *testing.T) {
 	w, x, b := newTenantWithOwner(t)
 	page := "/connect/generic?connection=" + string(x.connection)

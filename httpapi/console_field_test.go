@@ -15,7 +15,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// No role is chosen beforehand on a person's page, and whoever makes somebody an owner is asked by name, also with an invitation.
+// No role is preselected on a user's page. Making a user an owner, directly or by invitation, requires a confirmation
+// that names the user.
 func TestConsole_confirmsNewOwners(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")
@@ -44,7 +45,8 @@ func TestConsole_confirmsNewOwners(t *testing.T) {
 	}
 }
 
-// What a question says agrees with itself, and the last day of a secret is the day that was typed, wherever the reader is: no script moves it.
+// A confirmation page does not contradict itself. The last valid day of a secret is shown as it was entered, and no
+// script shifts it to the reader's time zone.
 func TestConsole_showsAccurateConfirmationAndExpiryDate(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")
@@ -66,7 +68,8 @@ func TestConsole_showsAccurateConfirmationAndExpiryDate(t *testing.T) {
 	}
 }
 
-// People stand in the order of their names, with their number, on all pages; names are found by any part, without accents too.
+// Users are sorted by name across all pages, and the list includes the total count. A search matches any part of a name
+// and ignores accents.
 func TestConsole_sortsAndSearchesUsers(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")
@@ -109,7 +112,7 @@ func TestConsole_sortsAndSearchesUsers(t *testing.T) {
 	}
 }
 
-// Groups and teams are found by any part of their names; suggestions end with how many there are.
+// A search matches any part of a group or team name. Truncated suggestion lists end with the total count.
 func TestConsole_searchesGroupsAndTeams(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")
@@ -123,7 +126,7 @@ func TestConsole_searchesGroupsAndTeams(t *testing.T) {
 	e.create("/teams", `{"name":"Café Nord"}`)
 	for path, name := range map[string]string{
 		"/groups?search=sud": "Büro Süd", "/groups?search=name+499": "name 499", "/teams?search=cafe": "Café Nord", "/teams?search=nord": "Café Nord", "/teams?search=buro": "Büro Süd",
-		"/groups?prefix=b%C3%BC": "Büro Süd", // an address of before
+		"/groups?prefix=b%C3%BC": "Büro Süd", // old URLs must keep working
 	} {
 		if page := e.openPage(path).body; !strings.Contains(page, name) || strings.Contains(page, "name 001") || !regexp.MustCompile(`>1 (group|team)\.`).MatchString(page) {
 			t.Errorf("%s does not find %s alone\n%s", path, name, page)
@@ -136,11 +139,12 @@ func TestConsole_searchesGroupsAndTeams(t *testing.T) {
 	}
 }
 
-// Whoever has a setup link finds no link that is closed to them. The lock in a list says what it means without being touched.
+// The holder of a setup link sees no links or buttons that they are not allowed to use. Lists explain the lock icon in
+// visible text.
 func TestConsole_hidesForbiddenActionsAndExplainsLocks(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")
-	e.putSCIMGroup("Sales", e.provisionUser("sam")) // the provider has come
+	e.putSCIMGroup("Sales", e.provisionUser("sam")) // simulate a first sync by the identity provider
 	created := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: e.path + "/setup-links", body: `{"name":"Kim","steps":["sign-in","domains","directory-sync"]}`})
 	linkCookie := o.followLink("GET", linkPath(t, created), "/console/acme/sign-in")
 	getAsGuest := func(path string) reply { return o.do(adminRequest{method: "GET", path: path, linkCookie: linkCookie}) }
@@ -176,7 +180,8 @@ func TestConsole_hidesForbiddenActionsAndExplainsLocks(t *testing.T) {
 	}
 }
 
-// A refusal names all faults, each at its field, with the first one in focus; a secret that was typed goes on with the form and never stands in the page.
+// A rejected form shows every error next to its field, and focuses the first one. A secret that was entered is carried
+// over to the next submission, but never appears in the page.
 func TestConsole_rejectedFormShowsErrorsAndKeepsSecret(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")
@@ -191,7 +196,7 @@ func TestConsole_rejectedFormShowsErrorsAndKeepsSecret(t *testing.T) {
 		}
 	}
 
-	const secret = "dont-show-me" // in place of "hush"
+	const secret = "dont-show-me" // replaces the stored secret "hush"
 	sealedLen := func() int {
 		o, _ := e.view().Organization(e.id)
 		request, _ := o.ConnectionRequest(directory.ConnectionRequestID(e.params["request"]))
@@ -205,7 +210,7 @@ func TestConsole_rejectedFormShowsErrorsAndKeepsSecret(t *testing.T) {
 		t.Fatalf("%d with %v\n%s", rejected.status, retry, rejected.body)
 	}
 	retry.Set("issuer", defaultFormValues(t, e.openPage(page), "edit").Get("issuer"))
-	retry.Set("version", "0") // whatever is there
+	retry.Set("version", "0") // skip the version check
 	stolen := o.do(adminRequest{method: "POST", path: "/console/acme" + page, body: retry.Encode(), contentType: formContentType, site: "same-origin", session: e.breakGlass})
 	if stolen.status != http.StatusOK || sealedLen() != before {
 		t.Errorf("somebody else sends the secret: %d\n%s", stolen.status, stolen.body)

@@ -11,14 +11,16 @@ import (
 	"domicile/internal/ui"
 )
 
-// mergeConcurrentEdits compares a form with the page as it is now. What its sender did not touch keeps what others have put there since. A field that they and
-// others changed is refused: the page then shows both, and sending it again means it.
+// mergeConcurrentEdits compares a submitted form with the current state of the page. Fields that the user did not edit
+// keep any changes that others have made since the page was loaded. If the user and someone else changed the same
+// field, it returns a conflict. The page then shows both values, and submitting the form again overwrites the other
+// change.
 func (a *server) mergeConcurrentEdits(c *gin.Context, all []pages.Page, page *pages.Page, v *pages.Request) error {
 	current := *v
 	current.Form = nil
 	data, err := page.Show(&current)
 	if err != nil {
-		return nil //nolint:nilerr // what the form is about is gone: whoever acts on it says so
+		return nil // the resource no longer exists, which the action itself reports
 	}
 	forms, err := a.pages.Forms(v.Language, a.withLayout(c, all, page, &current, ui.Console{File: page.File, Data: data}))
 	if err != nil {
@@ -43,7 +45,8 @@ func (a *server) mergeConcurrentEdits(c *gin.Context, all []pages.Page, page *pa
 	return nil
 }
 
-// renderPageWithErrors shows a page with why a form or a search was refused.
+// renderPageWithErrors renders a page with the errors of a rejected form or search. If conflictLink is not empty, it is
+// the path of the resource that caused the conflict.
 func (a *server) renderPageWithErrors(c *gin.Context, all []pages.Page, page *pages.Page, v *pages.Request, err error, conflictLink string) error {
 	data, loadErr := page.Show(v)
 	if loadErr != nil {
@@ -65,7 +68,7 @@ func (a *server) renderPageWithErrors(c *gin.Context, all []pages.Page, page *pa
 	}))
 }
 
-// renderPageWithInput shows a page with what was typed into one of its forms.
+// renderPageWithInput renders a page with the submitted values filled into one of its forms.
 func (a *server) renderPageWithInput(c *gin.Context, all []pages.Page, page *pages.Page, v *pages.Request) error {
 	v.Form.Del("back")
 	data, err := page.Show(v)
@@ -75,7 +78,8 @@ func (a *server) renderPageWithInput(c *gin.Context, all []pages.Page, page *pag
 	return a.render(c, http.StatusOK, a.withLayout(c, all, page, v, ui.Console{File: page.File, Typed: v.Form, Data: data}))
 }
 
-// restoreFormSecrets puts the secrets into a form that were typed before it was refused, where nobody has typed others.
+// restoreFormSecrets restores the secrets that the user entered before the form was rejected, unless the user has
+// entered new ones.
 func (a *server) restoreFormSecrets(c *gin.Context, v *pages.Request) {
 	for _, entry := range v.Form[ui.FieldKept] {
 		field, sealed, _ := strings.Cut(entry, " ")
@@ -86,7 +90,7 @@ func (a *server) restoreFormSecrets(c *gin.Context, v *pages.Request) {
 	v.Form.Del(ui.FieldKept)
 }
 
-// formSecretScope says for whom and where a secret is kept.
+// formSecretScope returns the actor, page and field that a sealed form secret is bound to.
 func formSecretScope(c *gin.Context, v *pages.Request, field string) []string {
 	return []string{v.Caller.Actor, c.Request.URL.Path, field}
 }

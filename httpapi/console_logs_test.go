@@ -11,7 +11,8 @@ import (
 
 var htmlTagPattern = regexp.MustCompile(`(?s)<[^>]*>`)
 
-// The logs name people, teams and keys, with the way to their pages, and speak of fields and roles in words.
+// The logs show the names of users, teams and API keys instead of their IDs, and link to their pages. Fields and roles
+// have readable labels.
 func TestConsole_logsShowNamesInsteadOfIDs(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")

@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// Whoever administers a team finds it on the first page, and manages its people by their addresses; the rest of the console is closed.
+// A team administrator finds the team on the home page and can add members by email address. The rest of the console is
+// forbidden.
 func TestConsole_teamAdministratorManagesOnlyOwnTeam(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")
@@ -33,7 +34,8 @@ func TestConsole_teamAdministratorManagesOnlyOwnTeam(t *testing.T) {
 	}
 }
 
-// People are handed over, taken back, renamed and restored; a missing role is explained.
+// An owner can convert users between manual and SCIM management, and can restore a deleted user. A user's page explains
+// why a role is missing.
 func TestConsole_managesUsers(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")
@@ -86,7 +88,8 @@ func TestConsole_managesUsers(t *testing.T) {
 	}
 }
 
-// An owner corrects an address on the person's page, which says why another one is refused and keeps what was typed.
+// An owner can correct an email address on the user's page. If the new address is rejected, the page shows the reason
+// and keeps the input.
 func TestConsole_changesUserEmail(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")
@@ -106,7 +109,7 @@ func TestConsole_changesUserEmail(t *testing.T) {
 		`{"email":"a@b@c"}`: http.StatusBadRequest,
 		`{"email":null}`:    http.StatusBadRequest,
 		`{"email":"` + strings.Repeat("a", 300) + `@b.example"}`: http.StatusBadRequest,
-		`{"email":"lee@acme.example"}`:                           http.StatusOK, // again
+		`{"email":"lee@acme.example"}`:                           http.StatusOK, // unchanged address
 	} {
 		if got := o.do(adminRequest{method: "PATCH", path: e.path + "/users/" + strings.TrimPrefix(lee, "/people/"), body: body}); got.status != status {
 			t.Errorf("%.60s: %d, want %d\n%s", body, got.status, status, got.body)
@@ -114,7 +117,7 @@ func TestConsole_changesUserEmail(t *testing.T) {
 	}
 }
 
-// An invitation on the page puts somebody in a team at once; one without a team goes to none.
+// The invitation form can add the new user to a team right away. If the team field is blank, the user joins no team.
 func TestConsole_invitesUserToTeam(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")

@@ -11,22 +11,22 @@ import (
 	"domicile/httpapi/pages"
 )
 
-// signInAsOperator opens the console as the operator does, and returns the browser's cookie.
+// signInAsOperator opens the console through the operator's link and returns the cookie that the link sets.
 func (o *adminEnv) signInAsOperator() string {
 	o.t.Helper()
 	return o.followLink(http.MethodPost, linkPath(o.t, o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: "/api/v1/console-links"})), "/region")
 }
 
-// The region's pages are for whoever came in by the operator's link, who sees those of every organization, too.
+// The region's pages require the operator's console link, which also gives access to the pages of every organization.
 func TestConsole_regionPagesRequireOperator(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")
 	e.putSCIMGroup("Sales", e.provisionUser("sam"))
-	e.putSCIMGroup("Sales") // which takes something away
+	e.putSCIMGroup("Sales") // removing the member records a loss
 	application := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: "/api/v1/applications", body: `{"name":"<b>Shop","redirect_uris":["https://shop.example/"]}`})
 	o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: "/api/v1/roles", body: `{"id":"billing","name":"<b>Billing"}`})
 	webhook := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: "/api/v1/webhooks", body: `{"name":"<b>Shop","url":"https://shop.example/"}`})
-	o.do(adminRequest{method: "GET", path: "/api/v1/backup"}) // which the region's page tells of
+	o.do(adminRequest{method: "GET", path: "/api/v1/backup"}) // the region's page reports this backup
 	operator := o.signInAsOperator()
 	for i := range pages.OfRegion {
 		resource := application
@@ -55,7 +55,8 @@ func TestConsole_regionPagesRequireOperator(t *testing.T) {
 	}
 }
 
-// The operator reads the changes of a request in the words of the owner's form.
+// The operator sees the changes in a connection request with the labels of the owner's form, not with the API's field
+// names.
 func TestConsole_reviewUsesFormLabels(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")
@@ -71,7 +72,8 @@ func TestConsole_reviewUsesFormLabels(t *testing.T) {
 	}
 }
 
-// postFormWithLinkCookie sends a form of a page.
+// postFormWithLinkCookie posts the URL-encoded fields to a console page, authenticated by the cookie that a link has
+// set.
 func (o *adminEnv) postFormWithLinkCookie(path, linkCookie string, fields ...string) reply {
 	o.t.Helper()
 	return o.do(adminRequest{
@@ -79,7 +81,8 @@ func (o *adminEnv) postFormWithLinkCookie(path, linkCookie string, fields ...str
 	})
 }
 
-// What the operator's forms do is done, and what cannot be is told where it can be mended.
+// The operator's forms apply valid input. For invalid input, they show the error on the form so that it can be
+// corrected.
 func TestConsole_regionFormsApplyOrReportErrors(t *testing.T) {
 	o := newAdminEnv(t)
 	operator := o.signInAsOperator()

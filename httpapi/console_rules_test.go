@@ -18,7 +18,7 @@ import (
 	"domicile/fsm/state"
 )
 
-// hiddenFields returns what a page keeps in the fields of a form that people do not see.
+// hiddenFields returns the values of a page's hidden form fields.
 func hiddenFields(page string) url.Values {
 	values := make(url.Values)
 	for _, field := range regexp.MustCompile(`<input type="hidden" name="([^"]+)" value="([^"]*)"`).FindAllStringSubmatch(page, -1) {
@@ -27,7 +27,7 @@ func hiddenFields(page string) url.Values {
 	return values
 }
 
-// withFormValues returns a form with some fields filled in.
+// withFormValues returns a copy of form with the given name-value pairs set.
 func withFormValues(form url.Values, fields ...string) url.Values {
 	filled := maps.Clone(form)
 	for i := 0; i < len(fields); i += 2 {
@@ -36,7 +36,7 @@ func withFormValues(form url.Values, fields ...string) url.Values {
 	return filled
 }
 
-// Rules are written, reviewed, put in force and put back, by what browsers without script send.
+// Group mappings can be edited, reviewed, applied and reverted in a browser without JavaScript.
 func TestConsole_editsAndRevertsGroupMappings(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")
@@ -96,8 +96,8 @@ func TestConsole_editsAndRevertsGroupMappings(t *testing.T) {
 	}
 }
 
-// A preview looks at everybody, which takes seconds in a large organization. A review needs one, and a save one more, to see that the review
-// still holds.
+// A preview evaluates every user, which takes seconds in a large organization. A review therefore runs only one
+// preview, and saving runs only one more to check that the review is still accurate.
 func TestConsole_mappingsArePreviewedOncePerRequest(t *testing.T) {
 	o := newAdminEnv(t)
 	var previews atomic.Int32
@@ -123,7 +123,7 @@ func TestConsole_mappingsArePreviewedOncePerRequest(t *testing.T) {
 	submitWithOnePreview("/rules/review", withFormValues(draft, "do", "apply", "losing", "1"), "Previous versions")
 }
 
-// A form holds hundreds of rules, and what is left of them when it comes back is what was sent.
+// A form can hold hundreds of group mappings, and comes back with every row that was not removed.
 func TestConsole_formHoldsManyMappings(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")
@@ -143,7 +143,7 @@ func TestConsole_formHoldsManyMappings(t *testing.T) {
 	}
 }
 
-// The page stays light with a thousand groups and a hundred teams of long names, and any of them can be typed.
+// The page stays small with 1,000 groups and 100 teams that have long names, and any of them can be entered by name.
 func TestConsole_mappingsPageStaysSmallWithManyGroups(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")

@@ -13,8 +13,8 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// An owner asks for a connection with the addresses that the guide showed, and tests it before it is in force: the test tells whom it would
-// sign in, to nobody else, and writes nothing.
+// An owner requests a connection with the redirect URI from the setup guide, and tests it before it is activated. The
+// test sign-in shows who would be signed in, but only to the owner's browser. It writes nothing to the ledger.
 func TestConsole_testSignInReportsResultWithoutWriting(t *testing.T) {
 	w := newTestEnv(t, false)
 	x := w.addTenant("acme", "acme.example")
@@ -52,7 +52,7 @@ func TestConsole_testSignInReportsResultWithoutWriting(t *testing.T) {
 			t.Fatalf("the test does not begin: %d\n%s", started.status, started.body)
 		}
 		callback := w.authenticateAtIdP(b, started.header.Get("Location"), email)
-		x.addProvisionedUser("new-"+email[:3], "new-"+email) // the region goes on meanwhile
+		x.addProvisionedUser("new-"+email[:3], "new-"+email) // an unrelated write during the test sign-in
 		before := w.ledgerSeq()
 		if stranger := w.get(w.browser(), callback); strings.Contains(stranger.body, email) {
 			t.Errorf("another browser sees the test of %s", email)
@@ -69,7 +69,7 @@ func TestConsole_testSignInReportsResultWithoutWriting(t *testing.T) {
 	}
 }
 
-// ledgerSeq is how much was written.
+// ledgerSeq returns the ledger's current seq, which increases with every command.
 func (w *testEnv) ledgerSeq() uint64 {
 	view, err := w.ledger.View(w.t.Context(), state.Confirmed())
 	if err != nil {
@@ -80,7 +80,8 @@ func (w *testEnv) ledgerSeq() uint64 {
 
 var scimTokenPattern = regexp.MustCompile(`dom_us_[0-9A-Za-z]{20,}`)
 
-// A token is shown once, and only its last four characters afterwards. What is paused says so.
+// A SCIM token is shown in full only once. Afterward, the page shows its last four characters. The page also shows
+// whether provisioning is paused.
 func TestConsole_managesDirectorySync(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")
@@ -103,7 +104,7 @@ func TestConsole_managesDirectorySync(t *testing.T) {
 			t.Errorf("%s: %d\n%s", c.do, got.status, got.body)
 		}
 	}
-	// Settings keep what their form does not name.
+	// Saving a settings form keeps the settings that are not part of that form.
 	send("/settings", url.Values{"do": {"save"}, "sign_in.session_lifetime": {"3600"}})
 	send("/settings", url.Values{"do": {"save"}, "phone.may_change": {"false", "true"}, "phone.must_confirm": {"false"}})
 	got := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path})
@@ -112,7 +113,8 @@ func TestConsole_managesDirectorySync(t *testing.T) {
 	}
 }
 
-// An emergency address helps once it has a passkey or codes, and the owner sees which one has.
+// A break-glass address is usable only once it has a passkey or recovery codes. The console shows the owner which
+// addresses are ready.
 func TestConsole_showsBreakGlassReadiness(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")

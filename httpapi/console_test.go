@@ -14,19 +14,20 @@ import (
 	"domicile/internal/api"
 )
 
-// consoleUser is somebody who looks at the console.
+// consoleUser is a signed-in user who opens console pages.
 type consoleUser struct {
 	role    string
 	caller  api.Caller
 	session string
 }
 
-// setUpConsoleUsers are one of each kind of people.
+// setUpConsoleUsers returns a signed-in user for each level of authority. It also makes the regular member an
+// administrator of a team.
 func (e *orgFixture) setUpConsoleUsers() []consoleUser {
 	e.env.t.Helper()
 	admin := e.create("/users", `{"email":"admin@`+e.slug+`.example","role":"administrator"}`)
 	session, _ := e.signInLocal("admin@"+e.slug+".example", directory.ResourceID(admin))
-	e.env.mustDo(http.StatusOK, adminRequest{ // the member administers a team
+	e.env.mustDo(http.StatusOK, adminRequest{ // make the member a team administrator
 		method: "PUT", path: e.path + "/teams/" + e.params["team"] + "/members/" + e.params["user"], body: `{"role":"administrator"}`,
 	})
 	all := []consoleUser{
@@ -41,7 +42,8 @@ func (e *orgFixture) setUpConsoleUsers() []consoleUser {
 	return all
 }
 
-// consolePagePath returns where a page of the estate is, about something that is there.
+// consolePagePath returns the path of a console page for this organization, with any :id placeholder replaced by the ID
+// of an existing resource.
 func (e *orgFixture) consolePagePath(page *pages.Page) string {
 	path := pages.Root(e.slug) + page.Path
 	if strings.Contains(path, "/sync-log/") {
@@ -57,7 +59,8 @@ func (e *orgFixture) consolePagePath(page *pages.Page) string {
 	return path
 }
 
-// Every page opens for those who may run its operation, and for nobody else; so does each of its forms, from our own pages only.
+// Each page and its forms are available only to callers who may run the page's operation. Forms that are posted from
+// another site are rejected.
 func TestConsole_enforcesPermissions(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")
@@ -92,7 +95,8 @@ func TestConsole_enforcesPermissions(t *testing.T) {
 	}
 }
 
-// mustSCIM asks as the estate's identity provider does.
+// mustSCIM sends a SCIM POST or PUT request, as the organization's identity provider would. It checks that the request
+// succeeds and returns the decoded response.
 func (e *orgFixture) mustSCIM(method, path, body string) map[string]any {
 	e.env.t.Helper()
 	if e.params["bearer"] == "" {
@@ -104,13 +108,14 @@ func (e *orgFixture) mustSCIM(method, path, body string) map[string]any {
 	})
 }
 
-// provisionUser makes somebody whom the identity provider manages, and returns the id.
+// provisionUser creates a user through SCIM and returns the user's ID.
 func (e *orgFixture) provisionUser(name string) string {
 	e.env.t.Helper()
 	return e.mustSCIM("POST", "/Users", `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"`+name+`","active":true}`)["id"].(string)
 }
 
-// putSCIMGroup gives a group of the identity provider's these members and no others. What it takes away is the estate's loss.
+// putSCIMGroup creates or replaces a SCIM group so that it has exactly the given members. If replacing the group
+// records a loss, its ID is saved in e.names["loss"].
 func (e *orgFixture) putSCIMGroup(name string, members ...string) {
 	e.env.t.Helper()
 	list := []map[string]string{}
@@ -128,7 +133,7 @@ func (e *orgFixture) putSCIMGroup(name string, members ...string) {
 	}
 }
 
-// submitAsOwner sends a form of a page as an owner.
+// submitAsOwner posts a form to one of the organization's console pages with the owner's session.
 func (e *orgFixture) submitAsOwner(path string, form url.Values) reply {
 	e.env.t.Helper()
 	return e.env.do(adminRequest{
@@ -137,7 +142,7 @@ func (e *orgFixture) submitAsOwner(path string, form url.Values) reply {
 	})
 }
 
-// A form that is refused comes back as it was typed, with the reason.
+// A rejected form is shown again with the user's input and the reason.
 func TestConsole_rejectedFormKeepsInput(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")
@@ -158,7 +163,7 @@ func TestConsole_rejectedFormKeepsInput(t *testing.T) {
 	}
 }
 
-// What the API refuses is told in the language of the browser, with its values.
+// API errors are translated into the browser's language and keep their arguments.
 func TestConsole_translatesErrorsIntoGerman(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")
@@ -184,7 +189,7 @@ func TestConsole_translatesErrorsIntoGerman(t *testing.T) {
 	}
 }
 
-// Somebody who is not signed in gets the way to the sign-in page, and back.
+// A user who is not signed in is redirected to the sign-in page, with the requested page as the return URL.
 func TestConsole_redirectsToSignIn(t *testing.T) {
 	o := newAdminEnv(t)
 	o.server.Client().CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
@@ -194,8 +199,8 @@ func TestConsole_redirectsToSignIn(t *testing.T) {
 	}
 }
 
-// A form that is sent after the session has ended comes back with all that was typed, but for secrets, and can be sent again. Another
-// site's form, and one that is too large, come back with nothing.
+// A form that is submitted after the session has ended is shown again with all input except secrets, and can be
+// resubmitted. No input is echoed for a cross-site or oversized form.
 func TestConsole_keepsFormInputAfterSessionEnds(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")

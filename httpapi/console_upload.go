@@ -10,12 +10,13 @@ import (
 	"domicile/internal/ui"
 )
 
-// parseMultipartForm reads a form with files into PostForm, each file in base64 as the API takes it; any other request stays as it is. A file that is
-// too large ends the form, so that the page can say so at its field: templates put files last.
+// parseMultipartForm parses a multipart form into r.PostForm, and encodes each file in base64, as the API expects. It
+// leaves other requests unchanged. Parsing stops at a file that is too large, so that the page can show the error next
+// to that field. For this reason, templates put file fields last.
 func parseMultipartForm(r *http.Request) error {
 	parts, err := r.MultipartReader()
 	if err != nil {
-		return nil //nolint:nilerr // it is another kind of form
+		return nil // not a multipart form
 	}
 	r.PostForm = url.Values{}
 	for {

@@ -9,7 +9,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-// The page of a webhook says that its application stopped it, and starts it again with one button.
+// A webhook's page reports that the receiving application stopped the webhook, and has a button to restart it.
 func TestConsole_restartsWebhookStoppedByReceiver(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")

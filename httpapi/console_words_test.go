@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// Pages say what somebody can do something with, in their own language, whatever was asked for.
+// Pages show a helpful message in the user's language, even for invalid requests and empty results.
 func TestConsole_showsHelpfulMessages(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")
@@ -42,7 +42,7 @@ func TestConsole_showsHelpfulMessages(t *testing.T) {
 	}
 }
 
-// A domain may be written as it is spoken, or pasted with what is around it.
+// A domain can be entered in Unicode, or pasted as part of a URL or an email address.
 func TestConsole_normalizesDomainInput(t *testing.T) {
 	e := newAdminEnv(t).newOrgFixture("acme")
 	for typed, domain := range map[string]string{
@@ -54,7 +54,8 @@ func TestConsole_normalizesDomainInput(t *testing.T) {
 	}
 }
 
-// What shows a secret once makes no second one when it is loaded again; the same form makes another after its page was opened.
+// Reloading a page that shows a new secret does not create a second secret. Once that page has been reopened,
+// submitting the same form creates another one.
 func TestConsole_reloadDoesNotCreateSecondSecret(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")
@@ -73,7 +74,7 @@ func TestConsole_reloadDoesNotCreateSecondSecret(t *testing.T) {
 	}
 }
 
-// What cannot be taken back is asked for on a page where there is no script.
+// Without JavaScript, an irreversible action is confirmed on a separate page.
 func TestConsole_confirmsIrreversibleActions(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")
@@ -92,7 +93,7 @@ func TestConsole_confirmsIrreversibleActions(t *testing.T) {
 	}
 }
 
-// A day that was chosen is the last one, wherever it is shown again.
+// A selected expiry date is the last valid day, and every page shows that same date.
 func TestConsole_showsExpiryDateAsEntered(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")

@@ -9,7 +9,7 @@ import (
 	"domicile/oidc"
 )
 
-// cookieName returns the full name of a cookie; plain-http development has to do without the prefix.
+// cookieName adds the __Host- prefix to name. Development mode uses plain HTTP, where the prefix is not allowed.
 func (a *server) cookieName(name string) string {
 	if a.Dev {
 		return name
@@ -24,8 +24,9 @@ func (a *server) setCookie(c *gin.Context, name, value string, age time.Duration
 	})
 }
 
-// setTransactionCookie leaves a sign-in under way with the browser. Where the provider answers with a form on a page of its own,
-// browsers send the cookie along only if it is for other sites too; plain-http development has to do without.
+// setTransactionCookie stores the state of a sign-in in progress in a cookie. If the identity provider responds by
+// posting a form from its own page, browsers send the cookie only if it has SameSite=None. That setting is not
+// available in development mode, which uses plain HTTP.
 func (a *server) setTransactionCookie(c *gin.Context, redirect oidc.Redirect) {
 	site := http.SameSiteLaxMode
 	if redirect.CrossSite && !a.Dev {
@@ -39,7 +40,7 @@ func (a *server) setTransactionCookie(c *gin.Context, redirect oidc.Redirect) {
 
 func (a *server) deleteCookie(c *gin.Context, name string) { a.setCookie(c, name, "", -time.Second) }
 
-// deleteCookiesIfSet drops those that the browser has.
+// deleteCookiesIfSet deletes the named cookies, skipping any that the request does not include.
 func (a *server) deleteCookiesIfSet(c *gin.Context, names ...string) {
 	for _, name := range names {
 		if hasCookie(c.Request, name) {

@@ -1,4 +1,6 @@
-// Package httpapi is the HTTP layer: all URLs in one table (routes.go), and for each request the same steps: limits, events,
-// spans, authentication, rendering, and errors in the protocol of the service.
-// It never decides anything about organizations, people or sign-ins: it asks the services.
+// Package httpapi implements the HTTP layer. It defines the routes (see routes.go) and takes every request through the
+// same steps: limits, request events, tracing, authentication, rendering, and error responses in the format of the
+// service's protocol.
+//
+// It never makes decisions about organizations, users or sign-ins. Those are left to the services.
 package httpapi

@@ -9,16 +9,16 @@ import (
 	"testing"
 )
 
-// An edit is a form that changes something which is there.
+// editCase describes a console form that edits an existing resource.
 type editCase struct {
-	page             string // of the estate's
+	page             string // path of the page, relative to the organization's console
 	action           string
-	hiddenFields     []string // hidden fields, where several forms have the button
+	hiddenFields     []string // name-value pairs that select the form if several have the same button
 	field            string
 	input            string
-	path             string // of the same in the API
-	conflictingPatch string // by which somebody else changes it there
-	unrelatedPatch   string // by which somebody else changes another field
+	path             string // API path of the same resource
+	conflictingPatch string // another user's change to the same field
+	unrelatedPatch   string // another user's change to a different field
 }
 
 func newEditCases(e *orgFixture) []editCase {
@@ -34,7 +34,8 @@ func newEditCases(e *orgFixture) []editCase {
 	}
 }
 
-// Whoever saves an old page changes what they touched and nothing else; of what somebody else has touched, too, they hear.
+// Saving an outdated form changes only the fields that the user edited. If another user has changed one of those fields
+// in the meantime, the page reports a conflict.
 func TestForms_saveOnlyEditedFields(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")
@@ -88,7 +89,8 @@ func TestForms_saveOnlyEditedFields(t *testing.T) {
 	}
 }
 
-// Everything that was typed comes back with a refusal, whatever kind of field it is in, and the fault stands at its field.
+// A rejected form is shown again with all of the user's input, for every type of field. The error appears next to the
+// invalid field.
 func TestForms_keepInputAfterError(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")
@@ -109,7 +111,8 @@ func TestForms_keepInputAfterError(t *testing.T) {
 	}
 }
 
-// Of two tabs with rules the second does not drop what the first has added, also where nobody is concerned yet; nor does a review that is older.
+// If group mappings are edited in two tabs, the second tab must not overwrite what the first one added, even if the
+// mappings do not affect any user yet. The same applies to an outdated review page.
 func TestMappingsForm_detectsConcurrentEdits(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")
@@ -159,7 +162,8 @@ func TestMappingsForm_detectsConcurrentEdits(t *testing.T) {
 	}
 }
 
-// One Save takes all that was typed on the page; requiring single sign-on asks on the way, and the way back loses nothing either.
+// A single Save button stores every field on the settings page. Requiring single sign-on shows a confirmation page
+// first, and going back from that page keeps the input.
 func TestSettingsForm_savesAllFieldsAfterConfirmation(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")

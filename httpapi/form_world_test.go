@@ -11,7 +11,7 @@ import (
 	"golang.org/x/net/html/atom"
 )
 
-// openPage opens a page of the estate's console as an owner.
+// openPage fetches a page of the organization's console as an owner.
 func (e *orgFixture) openPage(path string) reply {
 	e.env.t.Helper()
 	got := e.env.do(adminRequest{method: "GET", path: "/console/" + e.slug + path, session: e.owner})
@@ -21,8 +21,8 @@ func (e *orgFixture) openPage(path string) reply {
 	return got
 }
 
-// defaultFormValues returns what a browser sends when somebody presses a button of a page and has touched nothing. About are names and values of hidden
-// fields, where several forms have the button.
+// defaultFormValues returns the values that a browser submits if the user clicks the button for action without editing
+// the form. If several forms have that button, hiddenFields selects one by the names and values of its hidden fields.
 func defaultFormValues(t *testing.T, page reply, action string, hiddenFields ...string) url.Values {
 	t.Helper()
 	root, err := html.Parse(strings.NewReader(page.body))
@@ -50,7 +50,8 @@ func defaultFormValues(t *testing.T, page reply, action string, hiddenFields ...
 	return nil
 }
 
-// parseFormControls returns the successful controls of a form (HTML §4.10.21.4), and what its buttons do.
+// parseFormControls returns the values of a form's successful controls (HTML §4.10.21.4) and the actions of its
+// buttons.
 func parseFormControls(form *html.Node) (values url.Values, actions []string) {
 	values = url.Values{}
 	for node := range form.Descendants() {

@@ -13,22 +13,23 @@ import (
 	"domicile/internal/seal"
 )
 
-// operatorActor names the operator in the ledger.
+// operatorActor is the actor name that the ledger records for the operator.
 const operatorActor = "operator"
 
-// requirePermission lets those into a route of the API who may use it, and notes who they are.
+// requirePermission wraps an API handler so that it runs only for authenticated callers that have the required
+// permission. It stores the caller in the request context.
 func (a *server) requirePermission(permission api.Permission, run openapi.Handler) handler {
 	return func(c *gin.Context) error {
 		authorize := func() error { return a.authorizeRequest(c, permission) }
 		if err := authorize(); err != nil {
-			return err // before the body is read
+			return err // fail before reading the body
 		}
 		openapi.SetAuthorizer(c, authorize)
 		return run(c)
 	}
 }
 
-// authorizeRequest finds out who asks, and whether they may.
+// authorizeRequest authenticates the caller and checks that the caller has the permission.
 func (a *server) authorizeRequest(c *gin.Context, permission api.Permission) error {
 	caller, err := a.authenticateCaller(c, func(linkCaller api.Caller) bool { return linkCaller.CanAccess(c.Param("id")) })
 	if err != nil {
@@ -44,9 +45,12 @@ func (a *server) authorizeRequest(c *gin.Context, permission api.Permission) err
 	return admin.Allow(api.Call{Caller: caller, Organization: c.Param("id")}, permission)
 }
 
-// authenticateCaller finds out who asks, whatever the request brings: a token or key, the cookie of a browser that a link opened, or the session
-// of a person. A token comes first: somebody who sends one means it. A link comes before the session where it leads, and only there:
-// anybody can send somebody else a link.
+// authenticateCaller identifies the caller by the operator token or an API key, by the cookie that a link has set, or
+// by a user's session.
+//
+// A bearer token takes precedence, because clients send it deliberately. A link cookie takes precedence over the
+// session only if linkApplies reports that the link grants access to the requested resource, because anyone can send a
+// user a link.
 func (a *server) authenticateCaller(c *gin.Context, linkApplies func(api.Caller) bool) (api.Caller, error) {
 	if token, ok := bearerToken(c.Request); ok {
 		return a.authenticateToken(c, token)
@@ -86,8 +90,8 @@ func missingTokenError() error {
 	return directory.Errorf(directory.KindUnauthenticated, "", "the operator's token is required, or a key: Authorization: Bearer …")
 }
 
-// checkCSRF refuses a request that changes something and that another site may have sent with the cookies of a browser: it must
-// come from one of our own pages, and be of a type that no form can have.
+// checkCSRF protects against cross-site request forgery. A write request that is authenticated by a cookie must come
+// from our own origin and have a content type that an HTML form cannot send.
 func (a *server) checkCSRF(r *http.Request) error {
 	if _, ok := bearerToken(r); ok || r.Method == http.MethodGet || r.Method == http.MethodHead {
 		return nil

@@ -7,7 +7,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// People may do what their role in the organization, or in a team, lets them do, from the next request on.
+// A user's role in the organization or in a team determines what the user may do. A role change takes effect with the
+// next request.
 func TestAuthz_enforcesRoles(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")
@@ -39,7 +40,7 @@ func TestAuthz_enforcesRoles(t *testing.T) {
 	asAnn("GET", e.path+"/scim-tokens", "", http.StatusForbidden)
 }
 
-// The last owner stays: nobody but the operator could name another one.
+// The last owner cannot be removed, because only the operator could assign a new one.
 func TestAuthz_protectsLastOwner(t *testing.T) {
 	o := newAdminEnv(t)
 	created := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: organizationsPath, body: `{"slug":"solo","name":"Solo"}`})
@@ -57,5 +58,5 @@ func TestAuthz_protectsLastOwner(t *testing.T) {
 	asAnn("DELETE", ann, `{}`, http.StatusConflict)
 	asAnn("PUT", bob+"/roles/owner", `{}`, http.StatusOK)
 	asAnn("DELETE", ann+"/roles/owner", `{}`, http.StatusNoContent)
-	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: e.path + "/users/" + bob + "/roles/owner"}) // the operator may
+	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: e.path + "/users/" + bob + "/roles/owner"}) // the operator is allowed to remove the last owner
 }

@@ -19,16 +19,16 @@ import (
 	"domicile/internal/seal"
 )
 
-// orgFixture is an organization with one of everything that has an id, and sessions of those who stand for it.
+// orgFixture is an organization with one resource of every kind that has an ID, and a session for each kind of user.
 type orgFixture struct {
 	env        *adminEnv
 	id         directory.OrganizationID
 	slug       string
 	path       string
-	params     map[string]string // of path parameters
-	owner      string            // a session of the root user
-	breakGlass string            // one of a break-glass address
-	member     string            // one of an invited person
+	params     map[string]string // values for path parameters, by name
+	owner      string            // session token of the root user
+	breakGlass string            // session token of a break-glass account
+	member     string            // session token of an invited user
 }
 
 func (o *adminEnv) newOrgFixture(slug string) *orgFixture {
@@ -81,13 +81,14 @@ func (e *orgFixture) propose(p command.Payload) {
 	e.env.ledger.MustApply(e.id, p)
 }
 
-// signInLocal gives an address a session, and returns its token and id.
+// signInLocal opens a session for the email address and returns the session's token and ID.
 func (e *orgFixture) signInLocal(email string, user directory.ResourceID) (token, id string) {
 	e.env.t.Helper()
 	return e.env.signInLocal(e.id, email, user)
 }
 
-// signInLocal gives an address of an organization a session as a passkey would, and returns its token and id.
+// signInLocal opens a session for an email address in the organization, as a passkey sign-in would. It returns the
+// session's token and ID.
 func (w *testEnv) signInLocal(org directory.OrganizationID, email string, user directory.ResourceID) (token, id string) {
 	w.t.Helper()
 	cookie, hash := seal.MintToken("dom_us_session_")
@@ -100,7 +101,7 @@ func (w *testEnv) signInLocal(org directory.OrganizationID, email string, user d
 	return cookie.Reveal(), string(session)
 }
 
-// linkIdentity signs the invited person in through the provider, which ties an identity.
+// linkIdentity signs the invited user in through the identity provider, which links an identity to the user.
 func (e *orgFixture) linkIdentity() {
 	e.env.t.Helper()
 	e.signInWithAlgorithm("")
@@ -119,12 +120,13 @@ func (e *orgFixture) view() *state.View {
 
 var pathParamPattern = regexp.MustCompile(`:(\w+)`)
 
-// expandPath returns a route's path with the estate's names in it.
+// expandPath replaces the parameters in a route's path with the IDs of the fixture's resources.
 func (e *orgFixture) expandPath(pattern string) string {
 	return pathParamPattern.ReplaceAllStringFunc(pattern, func(p string) string { return e.params[p[1:]] })
 }
 
-// sampleBodies are requests that would do something, by operation; others get an empty object.
+// sampleBodies maps operation IDs to request bodies that would make a change if they were accepted. Other operations
+// get an empty JSON object.
 var sampleBodies = map[string]string{
 	"pinAlgorithm": `{"algorithm":""}`,
 	"rotateSecret": `{"client_secret":"stolen"}`, "editConnectionRequest": `{"issuer":"https://evil.example","client_id":"x"}`,
@@ -144,8 +146,8 @@ func bodyFor(r *openapi.Route) string {
 
 func isReadRoute(r *openapi.Route) bool { return r.Method == http.MethodGet }
 
-// TestAuthz_everyRouteRejectsUnauthorizedCallers walks every route of the API as everybody who is not its organization's owner. Nothing that is
-// refused reaches the ledger.
+// Every API route is called with each kind of caller that is not an owner of the organization. No rejected request may
+// reach the ledger.
 func TestAuthz_everyRouteRejectsUnauthorizedCallers(t *testing.T) {
 	o := newAdminEnv(t)
 	mine, theirs := o.newOrgFixture("mine"), o.newOrgFixture("theirs")
@@ -193,7 +195,7 @@ func TestAuthz_everyRouteRejectsUnauthorizedCallers(t *testing.T) {
 	}
 }
 
-// TestAuthz_rejectsCrossSiteRequests walks every route that changes something with requests as other sites can have browsers send them.
+// Every write route that is open to owners must reject the requests that another site can make a browser send.
 func TestAuthz_rejectsCrossSiteRequests(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")
@@ -224,12 +226,12 @@ func TestAuthz_rejectsCrossSiteRequests(t *testing.T) {
 	}
 }
 
-// TestAuthz_hidesResourcesOfOtherOrganizations walks every route with an id besides the organization's, as an owner in its own organization who names
-// what another one has.
+// An owner must get 404 from every route if the path combines the owner's own organization with the ID of another
+// organization's resource.
 func TestAuthz_hidesResourcesOfOtherOrganizations(t *testing.T) {
 	o := newAdminEnv(t)
 	mine, theirs := o.newOrgFixture("mine"), o.newOrgFixture("theirs")
-	skipped := []string{"putSchema", "getSyncRow", "replaySyncRow"} // by names that every organization has for itself
+	skipped := []string{"putSchema", "getSyncRow", "replaySyncRow"} // their IDs are only unique within an organization
 	for _, r := range apiRoutes() {
 		if !api.Owner.AtLeast(r.MinAuthority) || strings.Count(r.Path, ":") < 2 || slices.Contains(skipped, r.ID) {
 			continue
@@ -251,7 +253,8 @@ func TestAuthz_hidesResourcesOfOtherOrganizations(t *testing.T) {
 	}
 }
 
-// expectUnchanged returns a check that the ledger has taken no command since, and shows of an estate what it showed.
+// expectUnchanged records the organization's state. The returned function checks that the state is still the same and
+// that no command has reached the ledger since.
 func (o *adminEnv) expectUnchanged(e *orgFixture) func() {
 	o.t.Helper()
 	seq, before := e.view().Seq(), o.snapshotOrg(e)
@@ -266,7 +269,7 @@ func (o *adminEnv) expectUnchanged(e *orgFixture) func() {
 	}
 }
 
-// snapshotOrg is what the operator sees of an estate.
+// snapshotOrg returns the organization and its resources as the API shows them to the operator.
 func (o *adminEnv) snapshotOrg(e *orgFixture) map[string]any {
 	o.t.Helper()
 	all := make(map[string]any)
@@ -278,7 +281,7 @@ func (o *adminEnv) snapshotOrg(e *orgFixture) map[string]any {
 	return all
 }
 
-// What an owner does is done in the owner's name.
+// The audit log attributes each change to the caller who made it.
 func TestAuthz_auditLogRecordsCaller(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")
@@ -287,7 +290,7 @@ func TestAuthz_auditLogRecordsCaller(t *testing.T) {
 	o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: e.path + "/domains", body: `{"name":"two.example"}`, session: e.breakGlass, origin: "https://us.example.com"})
 	o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: e.path + "/domains", body: `{"name":"three.example"}`})
 	rows := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path + "/audit?page_size=3", session: e.owner})["audit"].([]any)
-	var breakGlassID string // the break-glass session
+	var breakGlassID string // ID of the break-glass session
 	for _, session := range o.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path + "/sessions"})["sessions"].([]any) {
 		if session := session.(map[string]any); session["kind"] == "break_glass" {
 			breakGlassID = session["id"].(string)
@@ -302,7 +305,8 @@ func TestAuthz_auditLogRecordsCaller(t *testing.T) {
 	}
 }
 
-// An owner may change some fields of the organization, a break-glass session none, and nobody a field that is not named.
+// An owner may change some fields of the organization, and a break-glass session may change none. The test fails if a
+// field is missing from its lists.
 func TestAuthz_restrictsOrganizationFields(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")
@@ -335,7 +339,7 @@ func TestAuthz_restrictsOrganizationFields(t *testing.T) {
 			}
 		}
 	}
-	for field := range ownerFields { // not even the list that it is on: an hour must not become for ever
+	for field := range ownerFields { // includes the break-glass list, so that one hour of access cannot be made permanent
 		if got := change(e.breakGlass, field, ownerFields[field]); got.status != http.StatusForbidden {
 			t.Errorf("break-glass, %s: status %d: %s", field, got.status, got.body)
 		}

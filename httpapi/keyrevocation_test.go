@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// createKeyWithChild creates a key of the organization that creates another one. It returns the id of the first, and the token of the second.
+// createKeyWithChild creates an API key for the organization and uses it to create a second key. It returns the ID of
+// the first key and the Authorization header for the second.
 func (e *orgFixture) createKeyWithChild() (id, child string) {
 	e.env.t.Helper()
 	first := e.env.mustDo(http.StatusCreated, adminRequest{method: "POST", path: e.path + "/keys", body: `{"name":"First","rights":["keys:write"]}`})
@@ -36,7 +37,8 @@ func TestConsole_revokingKeyAsksAboutChildKeys(t *testing.T) {
 	e := o.newOrgFixture("acme")
 	for button, want := range map[string]int{"revoke-only": http.StatusOK, "revoke-all": http.StatusUnauthorized} {
 		id, child := e.createKeyWithChild()
-		// The script confirms the button by itself, which must not skip the list.
+		// The page's script adds sure=true after its own confirmation dialog. That must not skip the list of child
+		// keys.
 		page := e.submitAsOwner("/keys", url.Values{"do": {"revoke"}, "id": {id}, "name": {"First"}, "sure": {"true"}})
 		if !strings.Contains(page.body, "First") || !strings.Contains(page.body, "Offspring") || !strings.Contains(page.body, `value="`+button+`"`) {
 			t.Fatalf("the question is\n%s", page.body)

@@ -17,7 +17,7 @@ const (
 	formContentType = "application/x-www-form-urlencoded"
 )
 
-// linkPath is where a link leads, without the region's address.
+// linkPath returns the path of a newly created link's URL.
 func linkPath(t testing.TB, link map[string]any) string {
 	t.Helper()
 	path, ok := strings.CutPrefix(link["url"].(string), "https://us.example.com")
@@ -27,7 +27,8 @@ func linkPath(t testing.TB, link map[string]any) string {
 	return path
 }
 
-// followLink opens a link in a browser and returns its cookie.
+// followLink opens a link as a browser would, checks that it redirects to wantLocation, and returns the value of the
+// cookie that it sets.
 func (o *adminEnv) followLink(method, path, wantLocation string) string {
 	o.t.Helper()
 	a := adminRequest{method: method, path: path, token: "-", site: "same-origin", contentType: formContentType, noRedirect: true}
@@ -45,12 +46,12 @@ func (o *adminEnv) followLink(method, path, wantLocation string) string {
 	return cookie.Value
 }
 
-// A link opens the console in one browser, once, when somebody presses the button.
+// A console link works only once and in one browser, and only after the user clicks the button on its page.
 func TestConsoleLink_worksOnce(t *testing.T) {
 	o := newAdminEnv(t)
 	created := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: "/api/v1/console-links"})
 	path := linkPath(t, created)
-	for _, method := range []string{"GET", "GET", "HEAD"} { // as mail scanners do
+	for _, method := range []string{"GET", "GET", "HEAD"} { // email scanners prefetch links
 		if got := o.do(adminRequest{method: method, path: path, token: "-", site: "cross-site"}); got.status != http.StatusOK || got.header.Get("Set-Cookie") != "" ||
 			method == "GET" && !strings.Contains(got.body, `<form method="post" action="`+path+`">`) {
 			t.Fatalf("%s: status %d, cookie %q: %s", method, got.status, got.header.Get("Set-Cookie"), got.body)
@@ -93,7 +94,7 @@ func TestConsoleLink_worksOnce(t *testing.T) {
 	o.wantProblem(adminRequest{method: "GET", path: keysPath, linkCookie: cookie}, http.StatusUnauthorized, "")
 }
 
-// Of many who press the button at once one comes in.
+// If several browsers use a console link at the same time, exactly one is signed in.
 func TestConsoleLink_concurrentRequestsUseItOnce(t *testing.T) {
 	o := newAdminEnv(t)
 	path := linkPath(t, o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: "/api/v1/console-links"}))
@@ -114,7 +115,7 @@ func TestConsoleLink_concurrentRequestsUseItOnce(t *testing.T) {
 	}
 }
 
-// A key may do what its rights say, where it belongs, until it is revoked.
+// An API key grants only its permissions, only within its scope, and only until it is revoked.
 func TestAPIKeys_enforcePermissionsAndScope(t *testing.T) {
 	o := newAdminEnv(t)
 	mine, theirs := o.newOrgFixture("mine"), o.newOrgFixture("theirs")
@@ -155,7 +156,7 @@ func TestAPIKeys_enforcePermissionsAndScope(t *testing.T) {
 	orgKeyID, orgKey := createKey(mine.path+"/keys", `{"name":"x","rights":["organizations:write","keys:write"]}`)
 	wantStatus(orgKey, "GET", mine.path, "", http.StatusOK)
 	wantStatus(orgKey, "PATCH", mine.path, `{"name":"Mine"}`, http.StatusOK)
-	wantStatus(orgKey, "PATCH", mine.path, `{"plan":""}`, http.StatusForbidden) // the operator's to choose
+	wantStatus(orgKey, "PATCH", mine.path, `{"plan":""}`, http.StatusForbidden) // only the operator may change the plan
 	wantStatus(orgKey, "DELETE", mine.path, "", http.StatusForbidden)
 	wantStatus(orgKey, "GET", theirs.path, "", http.StatusNotFound)
 	wantStatus(orgKey, "GET", keysPath, "", http.StatusForbidden)
@@ -212,11 +213,11 @@ func TestAPIKeys_rejectInvalidRequests(t *testing.T) {
 	}
 }
 
-// yearsFromNow is a time some years from now.
+// yearsFromNow returns the time the given number of years from now, in RFC 3339 format.
 func yearsFromNow(years int) string { return time.Now().AddDate(years, 0, 0).Format(time.RFC3339) }
 
-// TestAPIKeys_everyRouteRequiresItsPermission walks every route of the API with a key of each right: it is let in exactly where the route wants that right, or
-// one that it includes.
+// Every API route is called with a key for each permission. The key must be accepted if and only if its permission is,
+// or includes, the one that the route requires.
 func TestAPIKeys_everyRouteRequiresItsPermission(t *testing.T) {
 	o := newAdminEnv(t)
 	var doc struct {
@@ -233,13 +234,13 @@ func TestAPIKeys_everyRouteRequiresItsPermission(t *testing.T) {
 	if len(permissions) < 15 {
 		t.Fatalf("rights %v", permissions)
 	}
-	paramPattern := regexp.MustCompile(`:[a-z]+`) // is there by this name
+	paramPattern := regexp.MustCompile(`:[a-z]+`) // path parameters are replaced with an ID that does not exist
 	for _, permission := range permissions {
 		token := "Bearer " + o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: keysPath, body: `{"name":"x","rights":["` + permission + `"]}`})["key"].(string)
 		subject, granted, _ := strings.Cut(permission, ":")
 		for _, r := range apiRoutes() {
 			if r.ID == "getBackup" || r.ID == "transferLeader" {
-				continue // nothing is left of the region's quiet after them
+				continue // these operations would disturb the region for the rest of the test
 			}
 			routeSubject, required, _ := strings.Cut(r.Scope, ":")
 			got := o.do(adminRequest{method: r.Method, path: paramPattern.ReplaceAllString(r.Path, "none"), body: bodyFor(r), token: token})
@@ -252,7 +253,7 @@ func TestAPIKeys_everyRouteRequiresItsPermission(t *testing.T) {
 	}
 }
 
-// A guest sets up what the link names, and nothing else.
+// A setup link lets its holder configure the steps that it lists, and nothing else.
 func TestSetupLinks_allowOnlyListedSteps(t *testing.T) {
 	o := newAdminEnv(t)
 	e, other := o.newOrgFixture("acme"), o.newOrgFixture("other")
@@ -276,7 +277,7 @@ func TestSetupLinks_allowOnlyListedSteps(t *testing.T) {
 		t.Errorf("link %v", link)
 	}
 	cookie := o.followLink("GET", path, "/console/acme/sign-in")
-	o.followLink("GET", path, "/console/acme/sign-in") // as often as the guest comes
+	o.followLink("GET", path, "/console/acme/sign-in") // a setup link can be used repeatedly
 	if findLinkInList()["opened_at"] == nil {
 		t.Error("it was not opened")
 	}
@@ -340,7 +341,8 @@ func TestSetupLinks_rejectInvalidRequests(t *testing.T) {
 	o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: e.path + "/setup-links", body: `{"steps":["domains"]}`, token: createKey("domains:write")})
 }
 
-// A link counts where it leads. Elsewhere, whoever followed one is who they were: anybody can send an owner a link.
+// A setup link applies only to its own organization. Everywhere else, the browser keeps its existing session, because
+// anyone can send a link to an owner.
 func TestSetupLinks_doNotReplaceExistingSession(t *testing.T) {
 	o := newAdminEnv(t)
 	mine, theirs := o.newOrgFixture("mine"), o.newOrgFixture("theirs")

@@ -17,7 +17,7 @@ func rateLimitError(wait time.Duration, detail string) error {
 	}
 }
 
-// withThrottle is a handler that only so many requests from one place reach.
+// withThrottle wraps a handler with a rate limit for each client network.
 func (a *server) withThrottle(t *limit.Throttle, next handler) handler {
 	return func(c *gin.Context) error {
 		if wait := a.Limiter.Charge(c.ClientIP(), t); wait > 0 {
@@ -27,7 +27,8 @@ func (a *server) withThrottle(t *limit.Throttle, next handler) handler {
 	}
 }
 
-// withOutboundLimit is a handler that an organization's owner reaches only so often. The operator always does.
+// withOutboundLimit wraps a handler that makes outbound requests with a rate limit for each organization. The operator
+// is exempt.
 func (a *server) withOutboundLimit(next openapi.Handler) openapi.Handler {
 	return func(c *gin.Context) error {
 		if openapi.MustCaller(c).Authority != api.Operator {
@@ -39,7 +40,8 @@ func (a *server) withOutboundLimit(next openapi.Handler) openapi.Handler {
 	}
 }
 
-// checkOutboundLimit refuses an organization that has others asked too often.
+// checkOutboundLimit counts an outbound request for the organization, and returns an error if the organization has
+// exceeded its limit.
 func (a *server) checkOutboundLimit(organization string) error {
 	if wait := a.Limiter.ChargeOutgoing(organization); wait > 0 {
 		return rateLimitError(wait, "identity providers and DNS are asked only so often; wait a little and try again")

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// newRateLimitedEnv is an office that counts how often somebody asks, while its clock stands still.
+// newRateLimitedEnv returns an admin test environment with rate limits enabled and the clock stopped.
 func newRateLimitedEnv(t *testing.T) *adminEnv {
 	o := newAdminEnv(t)
 	o.ledger.Stop(time.Now())
@@ -19,7 +19,8 @@ func newRateLimitedEnv(t *testing.T) *adminEnv {
 	return o
 }
 
-// An organization that asks too often gets a SCIM error with a whole number of seconds, and its neighbour is served.
+// An organization that exceeds its rate limit gets a SCIM error with a Retry-After header in whole seconds. Other
+// organizations are not affected.
 func TestSCIM_limitsRequestRatePerOrganization(t *testing.T) {
 	o := newRateLimitedEnv(t)
 	version := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: "/api/v1/settings"})["version"].(float64)
@@ -55,7 +56,7 @@ func TestSCIM_limitsRequestRatePerOrganization(t *testing.T) {
 	if got := o.do(adminRequest{method: "GET", path: base["noisy"] + "/Users", token: "Bearer wrong"}); got.status != http.StatusUnauthorized {
 		t.Errorf("an outsider: %d, want 401: limits are told to who may ask", got.status)
 	}
-	for range 10 { // unknown people use nothing up
+	for range 10 { // unauthenticated requests do not count toward the limit
 		o.do(adminRequest{method: "GET", path: base["quiet"] + "/Users", token: "Bearer wrong"})
 	}
 	for range 5 {
@@ -86,7 +87,8 @@ func checkLimited(t *testing.T, path string, got reply) {
 	}
 }
 
-// An owner lets the region ask other hosts only so often, in all ways together; the operator and other organizations go on.
+// All of an owner's operations that contact other hosts share one rate limit. The operator and other organizations are
+// not affected by it.
 func TestAPI_limitsOutboundRequests(t *testing.T) {
 	o := newRateLimitedEnv(t)
 	mine, other := o.newOrgFixture("mine"), o.newOrgFixture("other")

@@ -10,11 +10,11 @@ import (
 	"domicile/internal/ui"
 )
 
-// linkCookieName names the cookie of a browser that a link opened.
+// linkCookieName returns the name of the cookie that authenticates a browser after it has opened a link.
 func (a *server) linkCookieName() string { return a.cookieName("domicile_visit") }
 
-// getLink answers GET /enter/:secret, where links lead. A guest comes in at once. What opens the console works once, and programs follow
-// links too, those that scan mails and those that show previews: it waits for a button.
+// getLink handles GET /enter/:secret. A setup link takes effect immediately. A console link works only once, so it
+// requires a button click. Otherwise an email scanner or a link preview could use it up.
 func (a *server) getLink(c *gin.Context) error {
 	link, err := a.Console.FindLink(c.Request.Context(), c.Param("secret"))
 	switch {
@@ -30,7 +30,7 @@ func (a *server) getLink(c *gin.Context) error {
 	})
 }
 
-// postLink answers POST /enter/:secret.
+// postLink handles POST /enter/:secret.
 func (a *server) postLink(c *gin.Context) error {
 	if _, handled, err := a.parseForm(c); handled {
 		return err
@@ -50,7 +50,7 @@ func (a *server) redeemLink(c *gin.Context) error {
 	return redirect(c, pages.Home(pages.OrganizationPages, link.Caller, link.Organization))
 }
 
-// renderLinkError says why a link does not open anything.
+// renderLinkError renders a page that explains why a link cannot be used.
 func (a *server) renderLinkError(c *gin.Context, err error) error {
 	if kind := directory.KindOf(err); kind != directory.KindUnauthenticated && kind != directory.KindReplayed && kind != directory.KindNotFound {
 		return a.renderUnavailable(c, c.Request.Method == http.MethodGet)

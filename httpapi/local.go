@@ -17,8 +17,8 @@ import (
 	"domicile/oidc/local"
 )
 
-// localSignInPage is one of the two pages for people who sign in without an identity provider. Both have the same engine behind
-// them; nothing links to the one for emergencies.
+// localSignInPage describes one of the two pages for signing in without an identity provider. Both pages use the same
+// service. The general sign-in page does not link to the break-glass page.
 type localSignInPage struct {
 	path      string
 	title     string
@@ -32,7 +32,8 @@ var (
 
 func (e *localSignInPage) codePath() string { return e.path + "/code" }
 
-// localSignInURL leads from the sign-in page to the one for people without an identity provider; empty where there is none.
+// localSignInURL returns the URL of the page for signing in without an identity provider, or "" if local sign-in is
+// disabled.
 func (a *server) localSignInURL(slug, returnTo string) string {
 	if a.Local == nil {
 		return ""
@@ -49,20 +50,21 @@ func (a *server) localSignInURL(slug, returnTo string) string {
 	return pathLocal + "?" + query.Encode()
 }
 
-// localSignInHandler answers GET /login/local and GET /login/emergency.
+// localSignInHandler returns the handler for GET /login/local or GET /login/emergency.
 func (a *server) localSignInHandler(e *localSignInPage) handler {
 	return func(c *gin.Context) error {
 		return a.renderLocalSignIn(c, e, http.StatusOK, c.Request.URL.Query().Get, "")
 	}
 }
 
-// renderLocalSignIn asks for a passkey and for what else there is. What the person or a link said already is kept.
+// renderLocalSignIn renders a page that offers a passkey and the other available sign-in methods. It preserves values
+// from the submitted form or the link.
 func (a *server) renderLocalSignIn(c *gin.Context, e *localSignInPage, status int, formValue func(string) string, notice string) error {
 	page := ui.LocalSignIn{Frame: a.frame(e.title), Action: e.path, Emergency: e.emergency, Notice: notice}
 	if hint := formValue(fieldHint); directory.EmailDomain(hint) != "" {
 		page.Email = directory.Truncate(hint, maxInputLength)
 	}
-	if notice != "" { // what was typed is there to be mended
+	if notice != "" { // keep the input so that the user can correct it
 		page.Email = directory.Truncate(formValue("email"), maxInputLength)
 	}
 	if slug := formValue("organization"); directory.ValidateSlug(slug) == nil {
@@ -72,7 +74,7 @@ func (a *server) renderLocalSignIn(c *gin.Context, e *localSignInPage, status in
 		page.ReturnTo = target
 	}
 	page.Back, page.Self = withReturnTo(pathLogin, page.ReturnTo), a.brandedLink(c, withReturnTo(e.path, page.ReturnTo))
-	if link := a.brandedLink(c, page.Back); !strings.HasPrefix(link, pathLocal+"?") { // the organization has a provider
+	if link := a.brandedLink(c, page.Back); !strings.HasPrefix(link, pathLocal+"?") { // the organization has an identity provider
 		page.Back = link
 	}
 	prompt, err := a.Local.BeginPasskeySignIn(c.Request.Context())
@@ -83,7 +85,8 @@ func (a *server) renderLocalSignIn(c *gin.Context, e *localSignInPage, status in
 	return a.render(c, status, page)
 }
 
-// startPasskeyPrompt leaves the challenge of a prompt with the browser and returns the options for its page.
+// startPasskeyPrompt stores the challenge of a passkey prompt in a cookie, and returns the WebAuthn options for the
+// page.
 func (a *server) startPasskeyPrompt(c *gin.Context, prompt local.Prompt) string {
 	if len(prompt.Options) > 0 {
 		a.setCookie(c, prompt.Cookie.Name, prompt.Cookie.Value, prompt.Cookie.MaxAge)
@@ -91,7 +94,8 @@ func (a *server) startPasskeyPrompt(c *gin.Context, prompt local.Prompt) string 
 	return string(prompt.Options)
 }
 
-// parseForm reads a form that one of our own pages sent; without one it has answered.
+// parseForm checks that a form was submitted from our own origin, and parses it. If handled is true, the form was
+// rejected and the caller must return err.
 func (a *server) parseForm(c *gin.Context) (formValue func(string) string, handled bool, err error) {
 	if !a.isSameOrigin(c.Request) {
 		return nil, true, a.rejectCrossOriginForm(c)
@@ -108,7 +112,7 @@ func (a *server) clientInfo(c *gin.Context) local.Browser {
 	}
 }
 
-// signInWithPasskey answers POST …/passkey.
+// signInWithPasskey returns the handler for POST /login/local/passkey or POST /login/emergency/passkey.
 func (a *server) signInWithPasskey(e *localSignInPage) handler {
 	return func(c *gin.Context) error {
 		formValue, handled, err := a.parseForm(c)
@@ -127,7 +131,7 @@ func (a *server) signInWithPasskey(e *localSignInPage) handler {
 	}
 }
 
-// signInWithRecoveryCode answers POST /login/emergency/recovery.
+// signInWithRecoveryCode handles POST /login/emergency/recovery.
 func (a *server) signInWithRecoveryCode(c *gin.Context) error {
 	return a.handleFirstStep(c, breakGlassSignIn, noticeRecovery, func(formValue func(string) string) (local.Cookie, error) {
 		return a.Local.CheckRecovery(c.Request.Context(), local.RecoveryRequest{
@@ -136,7 +140,7 @@ func (a *server) signInWithRecoveryCode(c *gin.Context) error {
 	})
 }
 
-// signInWithEmail answers POST /login/local/mail.
+// signInWithEmail handles POST /login/local/mail.
 func (a *server) signInWithEmail(c *gin.Context) error {
 	network, site := limit.Networks(c.ClientIP())
 	return a.handleFirstStep(c, invitedSignIn, noticeEmail, func(formValue func(string) string) (local.Cookie, error) {
@@ -147,7 +151,8 @@ func (a *server) signInWithEmail(c *gin.Context) error {
 	})
 }
 
-// handleFirstStep takes a form that is answered with the question for a mailed code, whatever was in it.
+// handleFirstStep passes a sign-in form to submit, and redirects to the page for entering the emailed code. The
+// response is the same whether or not the form matches a user. A malformed form is shown again with notice.
 func (a *server) handleFirstStep(c *gin.Context, e *localSignInPage, notice string, submit func(formValue func(string) string) (local.Cookie, error)) error {
 	formValue, handled, err := a.parseForm(c)
 	if handled {
@@ -163,19 +168,19 @@ func (a *server) handleFirstStep(c *gin.Context, e *localSignInPage, notice stri
 	return a.redirectToCodePage(c, e, cookie, formValue("return_to"))
 }
 
-// redirectToCodePage goes on to the page that asks for the mailed code.
+// redirectToCodePage redirects to the page for entering the emailed code.
 func (a *server) redirectToCodePage(c *gin.Context, e *localSignInPage, cookie local.Cookie, returnTo string) error {
 	a.setCookie(c, cookie.Name, cookie.Value, cookie.MaxAge)
 	a.saveBrand(c)
 	return redirect(c, withReturnTo(e.codePath(), returnTo))
 }
 
-// withReturnTo returns the address of a page of ours from which the way goes on to returnTo.
+// withReturnTo adds returnTo to the path of one of our pages, as the return_to parameter.
 func withReturnTo(page, returnTo string) string {
 	return page + safeQuery(url.Values{"return_to": {returnTo}})
 }
 
-// codePageHandler answers GET …/code.
+// codePageHandler returns the handler for GET /login/local/code or GET /login/emergency/code.
 func (a *server) codePageHandler(e *localSignInPage) handler {
 	return func(c *gin.Context) error { return a.renderCodePage(c, e, http.StatusOK, c.Query("return_to"), "") }
 }
@@ -189,7 +194,7 @@ func (a *server) renderCodePage(c *gin.Context, e *localSignInPage, status int, 
 	return a.render(c, status, page)
 }
 
-// signInWithCode answers POST …/code.
+// signInWithCode returns the handler for POST /login/local/code or POST /login/emergency/code.
 func (a *server) signInWithCode(e *localSignInPage) handler {
 	return func(c *gin.Context) error {
 		formValue, handled, err := a.parseForm(c)
@@ -208,11 +213,11 @@ func (a *server) signInWithCode(e *localSignInPage) handler {
 	}
 }
 
-// finishLocalSignIn gives the browser its session, in place of what it had before, and sends it on. An emergency session opens no application:
-// it stays here, where it has something to mend.
+// finishLocalSignIn replaces the browser's previous session with the new one, and redirects to returnTo. A break-glass
+// session is for repairing sign-in and grants no access to applications, so it is redirected to our home page instead.
 func (a *server) finishLocalSignIn(c *gin.Context, done local.SignedIn, returnTo string) error {
 	if oldToken := a.sessionToken(c.Request); oldToken != "" {
-		_ = a.SignIn.Close(c.Request.Context(), oldToken) // the browser loses it; if this fails it ends by its age
+		_ = a.SignIn.Close(c.Request.Context(), oldToken) // if this fails, the old session eventually expires, and its cookie is replaced anyway
 	}
 	a.deleteCookiesIfSet(c, done.ClearCookie, a.SignIn.HintCookie(), a.linkCookieName())
 	telemetry.EventFrom(c.Request.Context()).SetOrganization(string(done.Organization))
@@ -224,7 +229,8 @@ func (a *server) finishLocalSignIn(c *gin.Context, done local.SignedIn, returnTo
 	return a.redirectAfterSignIn(c, returnTo)
 }
 
-// localRefusalClass returns the class of a refusal; ClassInternal, the zero value, for no error and for any other.
+// localRefusalClass returns the class of a local sign-in refusal. For nil and for any other error, it returns the zero
+// value, ClassInternal.
 func localRefusalClass(err error) local.Class {
 	if refusal, ok := errors.AsType[*local.Refusal](err); ok {
 		return refusal.Reason.Class()

@@ -12,7 +12,8 @@ import (
 
 const pathAddress = "/account/address"
 
-// noticesAddress say why the root user cannot have an address, or not now.
+// noticesAddress maps the reasons for rejecting a change of the root user's email address to the notices that are
+// shown.
 var noticesAddress = map[local.Reason]string{
 	local.ReasonForm:           "This e-mail address is not supported. It must have one @, a domain, and only ASCII characters.",
 	local.ReasonAddressTaken:   "This address already belongs to somebody in your organization, or is an emergency address. The root account needs its own address.",
@@ -21,7 +22,7 @@ var noticesAddress = map[local.Reason]string{
 	local.ReasonTooManyEmails:  "We have sent five codes in 15 minutes. Check the spam folder of the new address, or try again later.",
 }
 
-// requestEmailChange answers POST /account/keys/address: another address for the root user.
+// requestEmailChange handles POST /account/keys/address, which starts a change of the root user's email address.
 func (a *server) requestEmailChange(c *gin.Context, p local.Caller, formValue func(string) string) error {
 	cookie, err := a.Local.RequestAddressChange(c.Request.Context(), p, normalizeEmail(formValue("email")))
 	if err != nil {
@@ -31,7 +32,7 @@ func (a *server) requestEmailChange(c *gin.Context, p local.Caller, formValue fu
 	return redirect(c, pathAddress)
 }
 
-// handleEmailChangeError shows the person's keys again where a notice says what is wrong.
+// handleEmailChangeError renders the passkeys page with the notice for err. If there is no such notice, it returns err.
 func (a *server) handleEmailChangeError(c *gin.Context, p local.Caller, err error) error {
 	if refusal, ok := errors.AsType[*local.Refusal](err); ok && noticesAddress[refusal.Reason] != "" {
 		return a.renderPasskeysPage(c, p, http.StatusBadRequest, noticesAddress[refusal.Reason])
@@ -39,7 +40,7 @@ func (a *server) handleEmailChangeError(c *gin.Context, p local.Caller, err erro
 	return err
 }
 
-// getEmailChangeForm answers GET /account/address: the form for the code.
+// getEmailChangeForm handles GET /account/address, which shows the form for the confirmation code.
 func (a *server) getEmailChangeForm(c *gin.Context) error {
 	return a.renderEmailChangeForm(c, http.StatusOK, "")
 }
@@ -50,7 +51,8 @@ func (a *server) renderEmailChangeForm(c *gin.Context, status int, notice string
 	})
 }
 
-// confirmEmailChange answers POST /account/address. The session of the browser has ended with all others then.
+// confirmEmailChange handles POST /account/address. A successful change ends all of the user's sessions, including the
+// current one.
 func (a *server) confirmEmailChange(c *gin.Context, p local.Caller, formValue func(string) string) error {
 	changed, err := a.Local.ConfirmAddressChange(c.Request.Context(), p, a.clientInfo(c), formValue("code"))
 	switch class := localRefusalClass(err); {
@@ -68,8 +70,8 @@ func (a *server) confirmEmailChange(c *gin.Context, p local.Caller, formValue fu
 	})
 }
 
-// confirmUndoEmailChange answers GET /account/address/:token, where the mail to the address before leads. It changes nothing, because mail filters
-// follow links too.
+// confirmUndoEmailChange handles GET /account/address/:token, the link that is emailed to the previous address. It only
+// asks for confirmation, because email scanners also follow links.
 func (a *server) confirmUndoEmailChange(c *gin.Context) error {
 	found, err := a.Local.PreviewAddressUndo(c.Request.Context(), c.Param("token"))
 	if err != nil {
@@ -81,7 +83,7 @@ func (a *server) confirmUndoEmailChange(c *gin.Context) error {
 	})
 }
 
-// undoEmailChange answers POST /account/address/:token.
+// undoEmailChange handles POST /account/address/:token.
 func (a *server) undoEmailChange(c *gin.Context) error {
 	if _, handled, err := a.parseForm(c); handled {
 		return err

@@ -12,7 +12,8 @@ import (
 
 var undoLinkPattern = regexp.MustCompile(`(?m)^ +http\S+(/account/address/\S+)$`)
 
-// A founder moves the root account to a shared address, and the identity provider provisions the founder under their own.
+// A founder moves the root account to a shared email address, so that the identity provider can provision the founder
+// under the old address. The link that is sent to the old address undoes the change.
 func TestLocal_changesRootEmailAndUndoesIt(t *testing.T) {
 	p := newLocalEnv(t)
 	key := p.newAuthenticator()

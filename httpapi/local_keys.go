@@ -19,10 +19,10 @@ const (
 	pathKeys  = "/account/keys"
 )
 
-// reauthenticateURL leads to the sign-in page and back to the keys.
+// reauthenticateURL is the URL of a sign-in that returns to the passkeys page.
 var reauthenticateURL = pathLocal + "?return_to=" + url.QueryEscape(pathKeys)
 
-// requireUser finds who is signed in; somebody who is not has been answered.
+// requireUser returns the signed-in user. If there is none, it writes a response and sets handled to true.
 func (a *server) requireUser(c *gin.Context) (p local.Caller, handled bool, err error) {
 	principal, err := a.currentUser(c)
 	switch directory.KindOf(err) {
@@ -35,7 +35,7 @@ func (a *server) requireUser(c *gin.Context) (p local.Caller, handled bool, err 
 	}
 }
 
-// getPasskeysPage answers GET /account/keys: what the person signs in with here.
+// getPasskeysPage handles GET /account/keys, which lists the user's local sign-in methods.
 func (a *server) getPasskeysPage(c *gin.Context) error {
 	p, handled, err := a.requireUser(c)
 	if handled {
@@ -66,7 +66,7 @@ func (a *server) renderPasskeysPage(c *gin.Context, p local.Caller, status int, 
 	return a.render(c, status, page)
 }
 
-// credentialFormHandler is a handler that a signed-in person's form reaches.
+// credentialFormHandler returns a handler that parses a form, requires a signed-in user, and calls change.
 func (a *server) credentialFormHandler(change func(c *gin.Context, p local.Caller, formValue func(string) string) error) handler {
 	return func(c *gin.Context) error {
 		formValue, handled, err := a.parseForm(c)
@@ -79,7 +79,7 @@ func (a *server) credentialFormHandler(change func(c *gin.Context, p local.Calle
 		}
 		err = change(c, p, formValue)
 		if localRefusalClass(err) == local.ClassNotFresh {
-			return redirect(c, pathKeys) // which says so
+			return redirect(c, pathKeys) // that page asks the user to sign in again
 		}
 		if _, ok := err.(*local.Refusal); ok {
 			return a.renderLocalRefusal(c, err, pathKeys, "")
@@ -88,7 +88,7 @@ func (a *server) credentialFormHandler(change func(c *gin.Context, p local.Calle
 	}
 }
 
-// addPasskey answers POST /account/keys/passkey.
+// addPasskey handles POST /account/keys/passkey.
 func (a *server) addPasskey(c *gin.Context, p local.Caller, formValue func(string) string) error {
 	added, err := a.Local.AddPasskey(c.Request.Context(), p, a.clientInfo(c), passkeyFromForm(formValue))
 	switch {
@@ -101,7 +101,7 @@ func (a *server) addPasskey(c *gin.Context, p local.Caller, formValue func(strin
 	return redirect(c, pathKeys)
 }
 
-// removePasskey answers POST /account/keys/remove.
+// removePasskey handles POST /account/keys/remove.
 func (a *server) removePasskey(c *gin.Context, p local.Caller, formValue func(string) string) error {
 	id, err := base64.RawURLEncoding.DecodeString(formValue("id"))
 	if err != nil {
@@ -113,7 +113,7 @@ func (a *server) removePasskey(c *gin.Context, p local.Caller, formValue func(st
 	return redirect(c, pathKeys)
 }
 
-// renewRecoveryCodes answers POST /account/keys/codes.
+// renewRecoveryCodes handles POST /account/keys/codes.
 func (a *server) renewRecoveryCodes(c *gin.Context, p local.Caller, _ func(string) string) error {
 	renewed, err := a.Local.RegenerateRecoveryCodes(c.Request.Context(), p)
 	if err != nil {

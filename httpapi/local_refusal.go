@@ -17,7 +17,7 @@ const (
 	noticeNotHere             = "The application asks for an organization that is not in this region. Choose another region, or sign in with your e-mail address."
 	noticeUnknownOrganization = "We could not find exactly one organization with this name and single sign-on in this region. Check the name, use your e-mail address instead, or choose another region."
 
-	pageRetrySeconds = "5" // seconds until a page that could not be served asks again
+	pageRetrySeconds = "5" // seconds before the browser retries an unavailable page
 
 	noticeRecovery = "Enter an e-mail address and a recovery code. A recovery code has 20 letters and digits in four groups."
 	noticeEmail    = "Enter a valid e-mail address and organization."
@@ -26,15 +26,16 @@ const (
 	noticeFull     = "The passkey was not added, because you have reached the maximum number. Remove one first."
 )
 
-// renderLocalRefusal shows why nobody was signed in, or why nothing was changed: a fixed text by class of reason, and a reference.
-// back is where to start again, on the way to returnTo.
+// renderLocalRefusal renders the page for a refused local sign-in or credential change. The page shows a fixed text for
+// the class of the refusal, and a reference. It links to back, where the user can start over and then continue to
+// returnTo.
 func (a *server) renderLocalRefusal(c *gin.Context, err error, back, returnTo string) error {
 	refusal, ok := errors.AsType[*local.Refusal](err)
 	if !ok {
 		return err
 	}
 	telemetry.EventFrom(c.Request.Context()).SetError(string(refusal.Reason))
-	if refusal.Reason == local.ReasonReplayed && a.isSignedIn(c) { // a second click, or Back
+	if refusal.Reason == local.ReasonReplayed && a.isSignedIn(c) { // a double click or the Back button
 		return redirect(c, oidc.SanitizeReturnTo(returnTo))
 	}
 	response := refusals.LocalPage(refusal)

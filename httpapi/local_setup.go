@@ -13,7 +13,7 @@ import (
 	"domicile/oidc/local"
 )
 
-// getEnrollmentPage answers GET /login/setup/:token: the page of a setup link.
+// getEnrollmentPage handles GET /login/setup/:token, the page that an enrollment link opens.
 func (a *server) getEnrollmentPage(c *gin.Context) error {
 	return a.renderEnrollmentPage(c, http.StatusOK, "")
 }
@@ -30,7 +30,7 @@ func (a *server) renderEnrollmentPage(c *gin.Context, status int, notice string)
 	})
 }
 
-// enrollPasskey answers POST /login/setup/:token/passkey.
+// enrollPasskey handles POST /login/setup/:token/passkey.
 func (a *server) enrollPasskey(c *gin.Context) error {
 	formValue, handled, err := a.parseForm(c)
 	if handled {
@@ -46,7 +46,7 @@ func (a *server) enrollPasskey(c *gin.Context) error {
 	return a.renderEnrollmentResult(c, enrolled, pathLocal)
 }
 
-// enrollRecoveryCodes answers POST /login/setup/:token/codes.
+// enrollRecoveryCodes handles POST /login/setup/:token/codes.
 func (a *server) enrollRecoveryCodes(c *gin.Context) error {
 	if _, handled, err := a.parseForm(c); handled {
 		return err
@@ -58,7 +58,7 @@ func (a *server) enrollRecoveryCodes(c *gin.Context) error {
 	return a.renderEnrollmentResult(c, enrolled, breakGlassSignIn.path)
 }
 
-// enrollWithEmailCode answers POST /login/setup/:token/mail: an invited person goes on with a code.
+// enrollWithEmailCode handles POST /login/setup/:token/mail, which lets an invited user continue with an emailed code.
 func (a *server) enrollWithEmailCode(c *gin.Context) error {
 	if _, handled, err := a.parseForm(c); handled {
 		return err
@@ -75,7 +75,7 @@ func passkeyFromForm(formValue func(string) string) local.Registration {
 	return local.Registration{Response: []byte(formValue("response")), Name: formValue("name")}
 }
 
-// passkeyErrorNotice says why a passkey was not added.
+// passkeyErrorNotice returns the notice that explains why a passkey was not added.
 func passkeyErrorNotice(err error) string {
 	if localRefusalClass(err) == local.ClassForm {
 		return noticeFull
@@ -83,13 +83,14 @@ func passkeyErrorNotice(err error) string {
 	return noticePasskey
 }
 
-// canRetryPasskey reports whether a passkey was not added for a reason that the next try may not have.
+// canRetryPasskey reports whether another attempt to add a passkey might succeed after err.
 func canRetryPasskey(err error) bool {
 	class := localRefusalClass(err)
 	return class == local.ClassRefused || class == local.ClassExpired || class == local.ClassForm
 }
 
-// renderEnrollmentResult shows what a set-up step made: recovery codes are seen now and never again.
+// renderEnrollmentResult shows the passkey or recovery codes that were created. Recovery codes are shown only this
+// once.
 func (a *server) renderEnrollmentResult(c *gin.Context, enrolled local.EnrollResult, next string) error {
 	if enrolled.ClearCookie != "" {
 		a.deleteCookie(c, enrolled.ClearCookie)

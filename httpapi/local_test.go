@@ -17,7 +17,8 @@ import (
 
 func tokenHash(token string) directory.Hash { return seal.HashToken(token) }
 
-// The root user sets up by mail and signs in with the passkey alone, each step on another node.
+// The root user enrolls through an emailed link and then signs in with only the passkey. Each request goes to a
+// different node than the previous one.
 func TestLocal_rootSignsInWithPasskey(t *testing.T) {
 	p := newLocalEnv(t)
 	key := p.newAuthenticator()
@@ -44,8 +45,8 @@ func TestLocal_rootSignsInWithPasskey(t *testing.T) {
 	}
 }
 
-// TestAttack55: a passkey or a recovery code is only the first step for a break-glass address, works once, its session is short,
-// and owners are told.
+// For a break-glass address, a passkey or recovery code is only the first step of the sign-in. Each code works once,
+// the session is short, and the owners are notified.
 func TestAttack55_breakGlassRequiresEmailCode(t *testing.T) {
 	p := newLocalEnv(t)
 	key := p.newAuthenticator()
@@ -62,7 +63,7 @@ func TestAttack55_breakGlassRequiresEmailCode(t *testing.T) {
 	}
 	p.wantPage(p.getPage(b, "/account/keys"), http.StatusForbidden, "No passkeys to manage")
 
-	// And with a recovery code, without any script.
+	// Sign in with a recovery code, which works without JavaScript.
 	b = p.browser()
 	p.wantRedirect(p.post(b, "/login/emergency/recovery", url.Values{"email": {breakGlassEmail}, "recovery": {strings.ToLower(codes[3])}}), "/login/emergency/code")
 	code := p.extractFromEmail(breakGlassEmail, emailCodePattern)
@@ -76,7 +77,7 @@ func TestAttack55_breakGlassRequiresEmailCode(t *testing.T) {
 	if notifications != 2 {
 		t.Errorf("owners are told %d times", notifications)
 	}
-	// Neither of the codes works again.
+	// Neither the recovery code nor the emailed code can be reused.
 	b = p.browser()
 	p.wantRedirect(p.post(b, "/login/emergency/recovery", url.Values{"email": {breakGlassEmail}, "recovery": {codes[3]}}), "/login/emergency/code")
 	if emails := p.takeEmails(); len(emails) != 0 {
@@ -101,7 +102,8 @@ func TestLocal_invitedUserSignsInWithEmailCode(t *testing.T) {
 	p.wantRedirect(p.post(b, "/login/local/code", url.Values{"code": {p.extractFromEmail(invitedEmail, emailCodePattern)}}), "/")
 }
 
-// Without script an invitation leads on: by a mailed code. Others need more than that.
+// Without JavaScript, an invited user can accept the invitation with an emailed code. For the root user, such a code is
+// not enough.
 func TestLocal_invitationWorksWithoutJavaScript(t *testing.T) {
 	p := newLocalEnv(t)
 	b, link := p.browser(), p.sendEnrollmentLink(invitedEmail)
@@ -118,7 +120,8 @@ func TestLocal_invitationWorksWithoutJavaScript(t *testing.T) {
 	p.wantPage(p.post(p.browser(), root+"/mail", nil), http.StatusForbidden, "not valid, or no longer valid")
 }
 
-// TestAttack54: what an outsider sees does not tell who exists: known and unknown, right and wrong are the same bytes.
+// Responses must not reveal which users exist. They are identical for known and unknown addresses, and for correct and
+// wrong recovery codes.
 func TestAttack54_localResponsesAreIdentical(t *testing.T) {
 	p := newLocalEnv(t)
 	codes := p.enroll(rootEmail, p.newAuthenticator())
@@ -157,7 +160,8 @@ func TestAttack54_localResponsesAreIdentical(t *testing.T) {
 	}
 }
 
-// TestAttack55: guessing a code ends after five tries, on both nodes together, and asking for mails ends too.
+// A code becomes invalid after five wrong guesses, counted across both nodes. The number of emails that can be
+// requested is limited too.
 func TestAttack55_bruteForce(t *testing.T) {
 	p := newLocalEnv(t)
 	b := p.browser()
@@ -182,7 +186,7 @@ func TestAttack55_bruteForce(t *testing.T) {
 	p.wantRedirect(p.post(p.browser(), "/login/local/mail", url.Values{"email": {invitedEmail}, "organization": {"acme"}}), "/login/local/code")
 }
 
-// TestAttack55: a challenge belongs to one browser, one purpose and one region, and works once.
+// A challenge is bound to one browser, one purpose and one region, and works only once.
 func TestAttack55_challenges(t *testing.T) {
 	p := newLocalEnv(t)
 	key := p.newAuthenticator()
@@ -196,10 +200,10 @@ func TestAttack55_challenges(t *testing.T) {
 	p.wantPage(p.post(p.browser(), "/login/local/passkey", form), http.StatusBadRequest, "Cookies are required") // no challenge
 	other := p.browser()
 	p.getPage(other, "/login/local")
-	p.wantPage(p.post(other, "/login/local/passkey", form), http.StatusForbidden, "not valid, or no longer valid") // another challenge
+	p.wantPage(p.post(other, "/login/local/passkey", form), http.StatusForbidden, "not valid, or no longer valid") // this browser has a different challenge
 	p.wantSignedOut(other)
 
-	// A challenge under the name of another purpose.
+	// Present the challenge in the cookie for a different purpose.
 	u, _ := url.Parse(p.origin())
 	planted := p.browser()
 	for _, cookie := range b.Cookies(u) {
@@ -207,7 +211,7 @@ func TestAttack55_challenges(t *testing.T) {
 	}
 	p.wantPage(p.post(planted, "/login/local/code", url.Values{"code": {"00000000"}}), http.StatusBadRequest, "expired")
 
-	// The same answer twice: the challenge is used up in the ledger, whatever the browser kept.
+	// Replay the response. The ledger records the challenge as used, so a copy of the cookie does not help.
 	savedCookies := b.Cookies(u)
 	p.wantRedirect(p.post(b, "/login/local/passkey", form), "/")
 	thief := p.browser()
@@ -215,7 +219,7 @@ func TestAttack55_challenges(t *testing.T) {
 	p.wantPage(p.post(thief, "/login/local/passkey", form), http.StatusBadRequest, "expired")
 	p.wantSignedOut(thief)
 
-	// Too late.
+	// Respond after the challenge has expired.
 	late := p.browser()
 	if response, err = key.Get(p.passkeyOptions(p.getPage(late, "/login/local"))); err != nil {
 		t.Fatal(err)
@@ -224,7 +228,8 @@ func TestAttack55_challenges(t *testing.T) {
 	p.wantPage(p.post(late, "/login/local/passkey", url.Values{"response": {string(response)}}), http.StatusBadRequest, "expired")
 }
 
-// Another site cannot send these forms, and a session that was planted before is replaced and ended.
+// Other sites cannot submit the sign-in forms. Signing in ends and replaces the browser's existing session, which
+// prevents session fixation.
 func TestLocal_preventsCSRFAndSessionFixation(t *testing.T) {
 	p := newLocalEnv(t)
 	key := p.newAuthenticator()
@@ -311,7 +316,8 @@ func TestLocal_managesPasskeysAndRecoveryCodes(t *testing.T) {
 	p.wantRedirect(p.post(b, "/account/keys/codes", nil), "/account/keys")
 }
 
-// TestAttack56: adding or replacing what one signs in with takes a sign-in of one's own: nobody gets there through an identity provider.
+// Adding or replacing passkeys and recovery codes requires a local sign-in. A session from an identity provider is not
+// accepted.
 func TestAttack56_keysAreNotForProviderSessions(t *testing.T) {
 	w := newTestEnv(t, false)
 	x := w.addTenant("acme", "acme.example")
@@ -327,7 +333,7 @@ func TestAttack56_keysAreNotForProviderSessions(t *testing.T) {
 	}
 }
 
-// TestAttack55: who is on the list no more gets no further, whatever they set up before.
+// An address that was removed from the break-glass list cannot sign in, even with a passkey that it enrolled earlier.
 func TestAttack55_removedBreakGlassAddressIsRefused(t *testing.T) {
 	p := newLocalEnv(t)
 	key := p.newAuthenticator()
@@ -341,7 +347,7 @@ func TestAttack55_removedBreakGlassAddressIsRefused(t *testing.T) {
 	p.wantSignedOut(b)
 }
 
-// A node that is cut off says so, and nothing of anybody is in the logs.
+// A node that is cut off responds with 503. The logs contain no email addresses, codes or tokens.
 func TestLocal_reportsOutageAndLogsNoSecrets(t *testing.T) {
 	p := newLocalEnv(t)
 	key := p.newAuthenticator()
@@ -369,7 +375,8 @@ func TestLocal_reportsOutageAndLogsNoSecrets(t *testing.T) {
 	}
 }
 
-// Where the sign-in page has no domain there are no passkeys and no script, and codes work.
+// If the sign-in page is served from an IP address instead of a domain, it offers no passkeys and runs no scripts.
+// Sign-in with a code is still offered.
 func TestLocal_disablesPasskeysWithoutDomain(t *testing.T) {
 	w := newTestEnv(t, false)
 	for _, path := range []string{"/login/local", "/login/emergency"} {
@@ -385,7 +392,7 @@ func TestLocal_disablesPasskeysWithoutDomain(t *testing.T) {
 
 func encodeID(raw string) string { return base64.RawURLEncoding.EncodeToString([]byte(raw)) }
 
-// An owner mails setup links to the people of the own organization.
+// An owner can email enrollment links, but only to users of the owner's organization.
 func TestLocal_ownerSendsEnrollmentLinks(t *testing.T) {
 	p := newLocalEnv(t)
 	key, spare := p.newAuthenticator(), p.newAuthenticator()
@@ -430,7 +437,8 @@ func TestLocal_ownerSendsEnrollmentLinks(t *testing.T) {
 	}
 }
 
-// An owner sees who signs in here, and with what, and takes it away: at once, for that address only, by the owner's own API.
+// An owner can list the local credentials of the organization's users through the API and delete them. A deletion takes
+// effect immediately and affects only that address.
 func TestLocal_ownerListsAndDeletesCredentials(t *testing.T) {
 	p := newLocalEnv(t)
 	root, spare, guest := p.newAuthenticator(), p.newAuthenticator(), p.newAuthenticator()

@@ -18,7 +18,7 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// fakeMailbox keeps what the nodes mail to people who sign in without an identity provider.
+// fakeMailbox records the emails that the nodes send to users who sign in without an identity provider.
 type fakeMailbox struct {
 	mu     sync.Mutex
 	emails []mail.Message
@@ -31,7 +31,7 @@ func (l *fakeMailbox) deliver(_ context.Context, email mail.Message) error {
 	return nil
 }
 
-// takeEmails returns the letters since the last call.
+// takeEmails returns the emails that were sent since the last call.
 func (w *testEnv) takeEmails() []mail.Message {
 	w.waitForEmails()
 	w.fakeMailbox.mu.Lock()
@@ -41,7 +41,7 @@ func (w *testEnv) takeEmails() []mail.Message {
 	return emails
 }
 
-// waitForEmails waits until the nodes have done what nobody waited for.
+// waitForEmails waits until the nodes have sent all queued emails.
 func (w *testEnv) waitForEmails() {
 	for _, n := range w.nodes {
 		n.services().Local.Wait(w.t.Context())
@@ -50,11 +50,12 @@ func (w *testEnv) waitForEmails() {
 
 const (
 	rootEmail       = "root@acme.example"
-	breakGlassEmail = "spare@acme.example"   // break-glass
-	invitedEmail    = "guest@contractor.org" // invited
+	breakGlassEmail = "spare@acme.example"
+	invitedEmail    = "guest@contractor.org"
 )
 
-// localEnv is a world whose sign-in page has a domain, as passkeys want it, with one organization without an identity provider.
+// localEnv is a test region with one organization that has no identity provider. Its sign-in page is served from a
+// domain name, which passkeys require.
 type localEnv struct {
 	*testEnv
 	*tenant
@@ -76,12 +77,12 @@ func newLocalEnv(t *testing.T) *localEnv {
 	return p
 }
 
-// signInURL returns an address of the sign-in page's own origin.
+// signInURL returns the URL of path on the origin of the sign-in page.
 func (p *localEnv) signInURL(path string) string { return p.origin() + path }
 
 func (p *localEnv) getPage(b *oidctest.Browser, path string) reply {
 	p.testEnv.t.Helper()
-	p.activeNode.Add(1) // each request meets another node than the one before
+	p.activeNode.Add(1) // alternate between the two nodes
 	p.activeNode.Store(p.activeNode.Load() % 2)
 	return p.get(b, p.signInURL(path))
 }
@@ -104,7 +105,7 @@ var (
 	enrollmentLinkPattern = regexp.MustCompile(`(?m)^ +http\S+(/login/setup/\S+)$`)
 )
 
-// passkeyOptions returns what a page lets the browser ask for.
+// passkeyOptions returns the WebAuthn options that are embedded in the page.
 func (p *localEnv) passkeyOptions(page reply) []byte {
 	p.testEnv.t.Helper()
 	match := passkeyOptionsPattern.FindStringSubmatch(page.body)
@@ -114,7 +115,8 @@ func (p *localEnv) passkeyOptions(page reply) []byte {
 	return []byte(html.UnescapeString(match[1]))
 }
 
-// extractFromEmail returns the only letter, which went to this address, as far as the pattern matches it.
+// extractFromEmail checks that exactly one email was sent and that it went to the given address. It returns the first
+// submatch of pattern in that email.
 func (p *localEnv) extractFromEmail(to string, pattern *regexp.Regexp) string {
 	p.testEnv.t.Helper()
 	emails := p.takeEmails()
@@ -128,7 +130,7 @@ func (p *localEnv) extractFromEmail(to string, pattern *regexp.Regexp) string {
 	return match[1]
 }
 
-// sendEnrollmentLink mails a setup link and returns its path.
+// sendEnrollmentLink emails an enrollment link and returns its path.
 func (p *localEnv) sendEnrollmentLink(to string) string {
 	p.testEnv.t.Helper()
 	if _, err := p.nodes[0].services().Local.MailSetup(p.testEnv.t.Context(), api.Call{Organization: string(p.id)}, api.SetupMail{Email: to}); err != nil {
@@ -137,7 +139,7 @@ func (p *localEnv) sendEnrollmentLink(to string) string {
 	return p.extractFromEmail(to, enrollmentLinkPattern)
 }
 
-// enroll follows a setup link, adds a passkey and returns the recovery codes.
+// enroll follows an enrollment link, adds a passkey and returns the recovery codes.
 func (p *localEnv) enroll(to string, key *localtest.Authenticator) []string {
 	p.testEnv.t.Helper()
 	b, link := p.browser(), p.sendEnrollmentLink(to)
@@ -156,7 +158,7 @@ func (p *localEnv) enroll(to string, key *localtest.Authenticator) []string {
 	return codes
 }
 
-// signInWithPasskey signs the challenge of an entrance with a passkey.
+// signInWithPasskey opens the sign-in page at path, signs its challenge with the passkey and submits the response.
 func (p *localEnv) signInWithPasskey(b *oidctest.Browser, path string, key *localtest.Authenticator) reply {
 	p.testEnv.t.Helper()
 	response, err := key.Get(p.passkeyOptions(p.getPage(b, path)))
@@ -167,7 +169,7 @@ func (p *localEnv) signInWithPasskey(b *oidctest.Browser, path string, key *loca
 	return p.post(b, address.Path+"/passkey", url.Values{"response": {string(response)}, "return_to": {address.Query().Get("return_to")}})
 }
 
-// wantRedirect checks where an answer sends the browser.
+// wantRedirect checks that the response is a 303 redirect to the given location.
 func (p *localEnv) wantRedirect(a reply, to string) {
 	p.testEnv.t.Helper()
 	if a.status != http.StatusSeeOther || a.header.Get("Location") != to {
@@ -175,7 +177,7 @@ func (p *localEnv) wantRedirect(a reply, to string) {
 	}
 }
 
-// wantPage checks an answer's status and that its page has a text.
+// wantPage checks that the response has the given status and contains text.
 func (p *localEnv) wantPage(a reply, status int, text string) {
 	p.testEnv.t.Helper()
 	if a.status != status || !strings.Contains(a.body, text) {
@@ -206,7 +208,7 @@ func (p *localEnv) wantSignedOut(b *oidctest.Browser) {
 	}
 }
 
-// findSetCookie returns a cookie that an answer sets.
+// findSetCookie returns the cookie with the given name that the response sets, or nil if there is none.
 func findSetCookie(a reply, name string) *http.Cookie {
 	cookies := (&http.Response{Header: a.header}).Cookies()
 	if i := slices.IndexFunc(cookies, func(c *http.Cookie) bool { return c.Name == name }); i >= 0 {

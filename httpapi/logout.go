@@ -18,7 +18,8 @@ import (
 	"domicile/oidc/apps"
 )
 
-// fieldLocalSession says of somebody who signed out that no identity provider had a part in it.
+// fieldLocalSession is the query parameter that tells the signed-out page that the session did not involve an identity
+// provider.
 const fieldLocalSession = "alone"
 
 const codeInvalidRequest = string(authserver.CodeInvalidRequest)
@@ -28,7 +29,7 @@ var (
 	classLogout    = &routeClass{name: "logout", protocol: protocolLogout, maxBody: 64 << 10, timeout: 20 * time.Second}
 )
 
-// logoutRoutes is how sessions end before their time: by the person, and by the identity provider.
+// logoutRoutes returns the routes with which a user or an identity provider ends sessions.
 func (a *server) logoutRoutes() []route {
 	return []route{
 		{http.MethodGet, pathLogout, classSignIn, a.confirmLogout, nil},
@@ -40,7 +41,7 @@ func (a *server) logoutRoutes() []route {
 	}
 }
 
-// confirmLogout answers GET /logout: a question, because a link must not sign anybody out.
+// confirmLogout handles GET /logout. It asks for confirmation, because following a link must not sign a user out.
 func (a *server) confirmLogout(c *gin.Context) error {
 	principal, err := a.currentUser(c)
 	switch directory.KindOf(err) {
@@ -58,8 +59,8 @@ func (a *server) confirmLogout(c *gin.Context) error {
 	}
 }
 
-// logout answers POST /logout: it ends the session everywhere in the region, and then lets the identity provider end its
-// own, where it says how.
+// logout handles POST /logout. It ends the session on all nodes of the region. If the identity provider supports
+// logout, it then redirects there to end that session too.
 func (a *server) logout(c *gin.Context) error {
 	if !a.isSameOrigin(c.Request) {
 		return a.rejectCrossOriginForm(c)
@@ -67,12 +68,12 @@ func (a *server) logout(c *gin.Context) error {
 	return a.signOut(c, apps.LogoutResult{})
 }
 
-// signOut ends the browser's session and sends it on: to the identity provider, which may end its own, and from there or at once
-// to where an application wants it.
+// signOut ends the browser's session. It then redirects to the identity provider's logout endpoint, if there is one,
+// and finally to the URL that the application requested, if any.
 func (a *server) signOut(c *gin.Context, appLogout apps.LogoutResult) error {
 	var idpLogout oidc.LogoutRedirect
-	if session := a.sessionToken(c.Request); session != "" { // else there is nothing to end, and the region need not be asked
-		_, _ = a.currentUser(c) // whose brand the last page has
+	if session := a.sessionToken(c.Request); session != "" { // without a session, there is no need to contact the cluster
+		_, _ = a.currentUser(c) // selects the brand of the signed-out page
 		a.saveBrand(c)
 		var err error
 		idpLogout, err = a.SignIn.SignOut(c.Request.Context(), session, cookieValue(c.Request, a.SignIn.HintCookie()))
@@ -98,7 +99,8 @@ func (a *server) signOut(c *gin.Context, appLogout apps.LogoutResult) error {
 	return nil
 }
 
-// setLogoutHint leaves with the browser what its provider wants to see when it signs out, and nothing of a sign-in before.
+// setLogoutHint stores the hint that the identity provider expects at logout in a cookie. If there is no hint, it
+// deletes the hint of any earlier sign-in.
 func (a *server) setLogoutHint(c *gin.Context, done oidc.SignedIn) {
 	name := a.SignIn.HintCookie()
 	switch {
@@ -109,8 +111,8 @@ func (a *server) setLogoutHint(c *gin.Context, done oidc.SignedIn) {
 	}
 }
 
-// finishLogout answers GET /logout/done: where the identity provider sends the browser back to. It leads nowhere by itself but to
-// the application that the browser came from.
+// finishLogout handles GET /logout/done, to which the identity provider redirects after its logout. It redirects only
+// to the application that started the logout, and otherwise shows the signed-out page.
 func (a *server) finishLogout(c *gin.Context) error {
 	name := a.SignIn.LogoutStateCookie()
 	mismatch := a.SignIn.RecordLogoutReturn(c.Query("state"), cookieValue(c.Request, name))
@@ -137,7 +139,7 @@ func cookieValue(r *http.Request, name string) string {
 	return cookie.Value
 }
 
-// backchannelLogout answers POST /backchannel-logout/:connection (OpenID Connect Back-Channel Logout 1.0 §2.5, §2.8).
+// backchannelLogout handles POST /backchannel-logout/:connection (OpenID Connect Back-Channel Logout 1.0 §2.5, §2.8).
 func (a *server) backchannelLogout(c *gin.Context) error {
 	if err := c.Request.ParseForm(); err != nil {
 		return bodyReadError(err)
@@ -157,7 +159,7 @@ func (a *server) backchannelLogout(c *gin.Context) error {
 	return nil
 }
 
-// revokeUser answers POST /revoke/:connection (draft-parecki-oauth-global-token-revocation §3).
+// revokeUser handles POST /revoke/:connection (draft-parecki-oauth-global-token-revocation §3).
 func (a *server) revokeUser(c *gin.Context) error {
 	body, err := io.ReadAll(c.Request.Body)
 	if err != nil {
@@ -175,11 +177,11 @@ func (a *server) revokeUser(c *gin.Context) error {
 	return nil
 }
 
-// frontchannelLogout answers GET /frontchannel-logout/:connection (OpenID Connect Front-Channel Logout 1.0 §2): a frame on
-// the identity provider's page, and on no other.
+// frontchannelLogout handles GET /frontchannel-logout/:connection (OpenID Connect Front-Channel Logout 1.0 §2). Only
+// the identity provider's pages may embed the response in a frame.
 func (a *server) frontchannelLogout(c *gin.Context) error {
 	if c.Request.Method == http.MethodHead {
-		return routingError(http.StatusMethodNotAllowed) // looking must not end a session
+		return routingError(http.StatusMethodNotAllowed) // a HEAD request must not end a session
 	}
 	origin, err := a.SignIn.FrontchannelLogout(c.Request.Context(), connectionParam(c), c.Request.URL.Query())
 	if err != nil {
@@ -190,7 +192,7 @@ func (a *server) frontchannelLogout(c *gin.Context) error {
 	h := c.Writer.Header()
 	h.Set("Content-Type", "text/html; charset=utf-8")
 	h.Set("Content-Security-Policy", "default-src 'none'; frame-ancestors "+origin)
-	_, _ = io.WriteString(c.Writer, "<!DOCTYPE html><html lang=\"en\"><title>Signed out</title></html>\n") // a lost client is nobody's error
+	_, _ = io.WriteString(c.Writer, "<!DOCTYPE html><html lang=\"en\"><title>Signed out</title></html>\n") // fails only if the client disconnected
 	return nil
 }
 
@@ -198,7 +200,7 @@ func connectionParam(c *gin.Context) directory.ConnectionID {
 	return directory.ConnectionID(c.Param("connection"))
 }
 
-// bodyReadError says what is wrong with a body that cannot be read.
+// bodyReadError converts an error from reading the request body into an error for the client.
 func bodyReadError(err error) error {
 	if _, tooLarge := errors.AsType[*http.MaxBytesError](err); tooLarge {
 		return err
@@ -206,7 +208,8 @@ func bodyReadError(err error) error {
 	return directory.Errorf(directory.KindInvalid, "", "the body cannot be read")
 }
 
-// logoutError is what a machine is told of a logout that was not done: a fixed text, whatever it sent.
+// logoutError is the response to a failed logout request from an identity provider. Its text is fixed and never
+// includes input from the request.
 type logoutError struct {
 	status int
 	code   string
@@ -216,7 +219,8 @@ type logoutError struct {
 // Error implements error.
 func (f logoutError) Error() string { return f.code + ": " + f.detail }
 
-// revocationError says why sessions were not revoked. A token is not good for one of many reasons, which are in the log.
+// revocationError returns the response to a failed revocation request. The specific reason that a token is invalid
+// appears only in the log.
 func revocationError(reason oidc.Reason) logoutError {
 	switch reason {
 	case oidc.ReasonRequest:
@@ -232,8 +236,8 @@ func revocationError(reason oidc.Reason) logoutError {
 	}
 }
 
-// mapLogoutRefusal returns the answer to a logout that was not done. What may work in a moment is 503, so that the provider
-// tries again.
+// mapLogoutRefusal converts a refused logout into the error to respond with. Temporary failures become 503, so that the
+// identity provider retries.
 func mapLogoutRefusal(c *gin.Context, err error, toError func(oidc.Reason) logoutError) error {
 	refused, ok := errors.AsType[*oidc.Refusal](err)
 	if !ok {
@@ -250,7 +254,8 @@ func mapLogoutRefusal(c *gin.Context, err error, toError func(oidc.Reason) logou
 	return toError(refused.Reason)
 }
 
-// toLogoutHTTPError says a fault as it is, and everything else in the words of OAuth 2.0.
+// toLogoutHTTPError converts err to an httpError. A logoutError keeps its status and code, and any other error becomes
+// an OAuth 2.0 error.
 func toLogoutHTTPError(err error) *httpError {
 	if f, ok := errors.AsType[logoutError](err); ok {
 		return &httpError{status: f.status, title: f.code, detail: f.detail}

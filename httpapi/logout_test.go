@@ -15,7 +15,8 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// newLogoutEnv is a region with acme and Alice, whose provider tells us of logouts.
+// newLogoutEnv returns a test region with the organization acme and its user Alice. The identity provider is configured
+// for back-channel logout.
 func newLogoutEnv(t *testing.T) (*testEnv, *tenant) {
 	t.Helper()
 	w := newTestEnv(t, false)
@@ -25,7 +26,7 @@ func newLogoutEnv(t *testing.T) (*testEnv, *tenant) {
 	return w, acme
 }
 
-// registerLogoutURIs registers our back-channel address at the provider.
+// registerLogoutURIs registers our back-channel and post-logout URIs with the identity provider.
 func (x *tenant) registerLogoutURIs() {
 	x.provider.SetClient(oidctest.Client{
 		ID: "client-" + x.slug, Secret: "client secret of " + x.slug,
@@ -35,12 +36,12 @@ func (x *tenant) registerLogoutURIs() {
 	})
 }
 
-// connectionURL is an address of the connection's own.
+// connectionURL returns the URL that consists of path followed by the connection's ID.
 func (x *tenant) connectionURL(path string) string {
 	return x.env.server.URL + path + string(x.connection)
 }
 
-// signInWithNewBrowser signs somebody in with a new browser.
+// signInWithNewBrowser signs a user in with a new browser and returns that browser.
 func (x *tenant) signInWithNewBrowser(email string) *oidctest.Browser {
 	x.env.t.Helper()
 	b := x.env.browser()
@@ -51,7 +52,7 @@ func (x *tenant) signInWithNewBrowser(email string) *oidctest.Browser {
 	return b
 }
 
-// wantSignedIn checks whether the browser's session is there, on both nodes.
+// wantSignedIn checks on every node that the browser has a valid session if want is true, and none otherwise.
 func (w *testEnv) wantSignedIn(b *oidctest.Browser, want bool) {
 	w.t.Helper()
 	for node := range w.nodes {
@@ -64,7 +65,7 @@ func (w *testEnv) wantSignedIn(b *oidctest.Browser, want bool) {
 	w.activeNode.Store(0)
 }
 
-// providerSIDs returns the provider's names of the sessions that came through the connection.
+// providerSIDs returns the identity provider's session IDs for all sessions that were opened through the connection.
 func (x *tenant) providerSIDs() []string {
 	o, _ := x.env.ledger.FSM.View().Organization(x.id)
 	var list []string
@@ -78,13 +79,13 @@ func (x *tenant) providerSIDs() []string {
 
 const formType = "application/x-www-form-urlencoded"
 
-// postLogoutToken posts a logout token to the connection's back channel.
+// postLogoutToken posts a logout token to the connection's back-channel logout endpoint.
 func (x *tenant) postLogoutToken(token string) reply {
 	x.env.t.Helper()
 	return x.env.send(http.MethodPost, x.connectionURL("/backchannel-logout/"), formType, url.Values{"logout_token": {token}}.Encode())
 }
 
-// logoutToken is signed by the tenant's provider, for its own client.
+// logoutToken returns a logout token that the tenant's identity provider has signed for the tenant's client.
 func (x *tenant) logoutToken(sub, sid string, faults ...oidctest.Fault) string {
 	x.env.t.Helper()
 	x.provider.Script(oidctest.Faults{Lasting: faults})
@@ -96,7 +97,7 @@ func (x *tenant) logoutToken(sub, sid string, faults ...oidctest.Fault) string {
 	return token
 }
 
-// wantJSONError checks that an answer is an error for machines with these two.
+// wantJSONError checks that the response is an OAuth-style JSON error with the given status and error code.
 func wantJSONError(t *testing.T, a reply, status int, code string) {
 	t.Helper()
 	var body struct {
@@ -114,7 +115,7 @@ func wantJSONError(t *testing.T, a reply, status int, code string) {
 	}
 }
 
-// TestLogout_withoutSessionNeedsNoLedger: a browser without a session has nothing to end, so the region is not asked.
+// A browser without a session has nothing to end, so its logout succeeds even if the ledger is unavailable.
 func TestLogout_withoutSessionNeedsNoLedger(t *testing.T) {
 	w, acme := newLogoutEnv(t)
 	b := acme.signInWithNewBrowser("alice@acme.example")
@@ -127,13 +128,14 @@ func TestLogout_withoutSessionNeedsNoLedger(t *testing.T) {
 	}
 }
 
-// TestOIDF_backchannelLogout has the modules of the OpenID Foundation's back-channel RP plan, by name.
+// The subtests are named after the modules of the OpenID Foundation's back-channel logout test plan for relying
+// parties.
 func TestOIDF_backchannelLogout(t *testing.T) {
 	w, acme := newLogoutEnv(t)
 	t.Run("oidcc-client-test-rp-backchannel-rpinitlogout", func(t *testing.T) {
 		w.t = t
 		b := acme.signInWithNewBrowser("alice@acme.example")
-		other := w.browser() // with another session here, through the same one of the provider's
+		other := w.browser() // gets a second session here from the same IdP session
 		other.SetCookies(w.serverURL(), w.cookies(b, "oidctest_"))
 		if done := w.signIn(other, "alice@acme.example"); done.status != http.StatusSeeOther {
 			t.Fatalf("second sign-in %d", done.status)
@@ -169,7 +171,8 @@ func TestOIDF_backchannelLogout(t *testing.T) {
 	}
 }
 
-// TestOIDF_rpInitiatedLogout has the modules of the RP-initiated logout plan, and that of the front-channel plan.
+// The subtests are named after the modules of the OpenID Foundation's test plans for RP-initiated and front-channel
+// logout.
 func TestOIDF_rpInitiatedLogout(t *testing.T) {
 	w, acme := newLogoutEnv(t)
 	for module, change := range map[string]func(url.Values){
@@ -202,7 +205,7 @@ func TestOIDF_rpInitiatedLogout(t *testing.T) {
 			if !strings.Contains(string(body), "You are signed out") || len(w.cookies(b, "domicile_logout")) != 0 {
 				t.Errorf("cookies %v\n%s", w.cookies(b, "domicile_logout"), body)
 			}
-			// The provider asks for the password again: its own session is over too.
+			// The session at the identity provider has ended too, so it asks for the password again.
 			authURL, _ := w.startSignIn(b, url.Values{"email": {"alice@acme.example"}})
 			if page, _, err := b.SignIn(t.Context(), authURL, "alice@acme.example", "wrong"); err != nil || page.StatusCode != http.StatusUnauthorized {
 				t.Errorf("the provider answers %v, %v", page, err)
@@ -230,14 +233,15 @@ func mustURL(t testing.TB, address string) *url.URL {
 	return u
 }
 
-// frontchannelLogout is what the provider's page loads, without any cookie.
+// frontchannelLogout sends the request that an iframe on the identity provider's logout page would send, without
+// cookies.
 func (w *testEnv) frontchannelLogout(x *tenant, query url.Values) reply {
 	w.t.Helper()
 	return w.send(http.MethodGet, x.connectionURL("/frontchannel-logout/")+"?"+query.Encode(), "", "")
 }
 
-// TestBackchannelLogout_endsOnlyMatchingSessions: a token that names a session ends that one, one that names a subject all of theirs through
-// the connection, and one that meets nobody is fine.
+// A logout token with a session ID ends that session. A token with only a subject ends all of the subject's sessions on
+// the connection. A token that matches no session still succeeds.
 func TestBackchannelLogout_endsOnlyMatchingSessions(t *testing.T) {
 	w, acme := newLogoutEnv(t)
 	acme.addProvisionedUser("sub-bob", "bob@acme.example")
@@ -248,7 +252,7 @@ func TestBackchannelLogout_endsOnlyMatchingSessions(t *testing.T) {
 			t.Errorf("session and subject that do not match: %d", a.status)
 		}
 		if firstSID == "" {
-			firstSID = sid // sessions come by user and age
+			firstSID = sid // sessions are sorted by user and then by age
 		}
 	}
 	w.wantSignedIn(first, true)
@@ -271,8 +275,8 @@ func TestBackchannelLogout_endsOnlyMatchingSessions(t *testing.T) {
 	}
 }
 
-// TestBackchannelLogout_appliesTokenOnce: a token works once in the region, whichever nodes get it and however often at once. Sent again, because
-// the answer was lost, it is a success until somebody has signed in since.
+// A logout token takes effect only once in the region, even if several nodes receive it at the same time. A retry after
+// a lost response succeeds, unless the user has signed in again since then.
 func TestBackchannelLogout_appliesTokenOnce(t *testing.T) {
 	w, acme := newLogoutEnv(t)
 	token := acme.logoutToken("sub-alice", "")
@@ -310,13 +314,14 @@ func TestBackchannelLogout_appliesTokenOnce(t *testing.T) {
 			left++
 		}
 	}
-	// The person whose token was first is signed out, and the one whose was not is not told otherwise.
+	// Only the user whose token arrived first is signed out. Requests with the other token must not report success.
 	if left != 1 || counts[http.StatusOK] != 10 || counts[http.StatusBadRequest] != 10 {
 		t.Errorf("of two tokens with one jti %v were answered, and %d sessions are left", counts, left)
 	}
 }
 
-// TestBackchannelLogout_rejectsInvalidRequests are answers to what is no logout token at all, and to one at a bad time.
+// The test covers requests without a well-formed logout token, and valid tokens that arrive during an outage or for a
+// disabled connection.
 func TestBackchannelLogout_rejectsInvalidRequests(t *testing.T) {
 	w, acme := newLogoutEnv(t)
 	b := acme.signInWithNewBrowser("alice@acme.example")
@@ -360,7 +365,8 @@ func TestBackchannelLogout_rejectsInvalidRequests(t *testing.T) {
 	wantJSONError(t, acme.postLogoutToken(acme.logoutToken("sub-alice", "")), http.StatusBadRequest, "invalid_request")
 }
 
-// TestBackchannelLogout_isRetryableWhileIdPIsDown: what cannot be verified now is asked for again, not refused for good.
+// If a token cannot be verified because the identity provider is down, the response asks for a retry instead of
+// rejecting the token permanently.
 func TestBackchannelLogout_isRetryableWhileIdPIsDown(t *testing.T) {
 	w, acme := newLogoutEnv(t)
 	token := acme.logoutToken("sub-alice", "")
@@ -380,7 +386,7 @@ func TestRevocation_endsSessionsOfSubject(t *testing.T) {
 	tests := []struct {
 		name, subject string
 		want          int
-		ends          bool // Alice's sessions
+		ends          bool // whether Alice's sessions end
 	}{
 		{"iss_sub", `{"format":"iss_sub","iss":"` + issuer + `","sub":"sub-alice"}`, http.StatusNoContent, true},
 		{"email", `{"format":"email","email":"Alice@acme.example"}`, http.StatusNoContent, true},
@@ -448,11 +454,12 @@ func TestRevocation_rejectsInvalidRequests(t *testing.T) {
 	w.wantSignedIn(b, false)
 	b = acme.signInWithNewBrowser("alice@acme.example")
 	w.activeNode.Store(1)
-	wantJSONError(t, post(address, body, bearer...), http.StatusUnauthorized, "invalid_token") // the same token again
+	wantJSONError(t, post(address, body, bearer...), http.StatusUnauthorized, "invalid_token") // replayed token
 	w.wantSignedIn(b, true)
 }
 
-// TestLogout_endsLocalSessionIndependentlyOfIdP: where the provider says nothing of logouts, cannot be asked or has no say, the person is signed out here.
+// The local session ends even if the identity provider does not support logout or is unreachable. It stays valid if the
+// node is cut off or the request comes from another site.
 func TestLogout_endsLocalSessionIndependentlyOfIdP(t *testing.T) {
 	t.Run("not announced", func(t *testing.T) {
 		w := newTestEnv(t, false)
@@ -472,7 +479,7 @@ func TestLogout_endsLocalSessionIndependentlyOfIdP(t *testing.T) {
 		w, acme := newLogoutEnv(t)
 		b := acme.signInWithNewBrowser("alice@acme.example")
 		acme.provider.Close()
-		w.nodes[0] = w.newNode() // which has not asked it for anything yet
+		w.nodes[0] = w.newNode() // a new node has not contacted the identity provider yet
 		if resp := w.do(b, http.MethodPost, "/logout", nil); resp.status != http.StatusSeeOther {
 			t.Errorf("status %d", resp.status)
 		}
@@ -504,7 +511,8 @@ func TestLogout_endsLocalSessionIndependentlyOfIdP(t *testing.T) {
 	})
 }
 
-// TestLogout_bindsIDTokenHintToSession: the ID token stays with the browser, sealed, for the one session that it came with.
+// The ID token for id_token_hint is stored in an encrypted cookie that is valid only for the session it was issued
+// with.
 func TestLogout_bindsIDTokenHintToSession(t *testing.T) {
 	w, acme := newLogoutEnv(t)
 	first, second := acme.signInWithNewBrowser("alice@acme.example"), acme.signInWithNewBrowser("alice@acme.example")
@@ -512,7 +520,7 @@ func TestLogout_bindsIDTokenHintToSession(t *testing.T) {
 	if len(hint) != 1 || len(hint[0].Value) > 3500 || strings.Contains(hint[0].Value, ".") {
 		t.Fatalf("hint %v", hint)
 	}
-	// Somebody plants the hint of another session.
+	// An attacker plants the hint cookie of another session.
 	second.SetCookies(w.serverURL(), []*http.Cookie{{Name: hint[0].Name, Value: hint[0].Value, Path: "/", Secure: true}})
 	location := mustURL(t, w.do(second, http.MethodPost, "/logout", nil).header.Get("Location"))
 	if location.Query().Has("id_token_hint") || location.Query().Get("client_id") != "client-acme" {
@@ -534,7 +542,7 @@ func TestLogout_bindsIDTokenHintToSession(t *testing.T) {
 	}
 }
 
-// TestSignedOut_ignoresQueryParameters: no parameter makes the page a redirect, or appears on it.
+// No query parameter can make the signed-out page redirect, and no parameter is reflected on the page.
 func TestSignedOut_ignoresQueryParameters(t *testing.T) {
 	w, _ := newLogoutEnv(t)
 	query := url.Values{}

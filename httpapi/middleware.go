@@ -19,7 +19,8 @@ import (
 	"domicile/internal/telemetry"
 )
 
-// routeHandler is what surrounds one route: everything that can be known before a request comes is worked out once.
+// routeHandler serves one route with the common middleware. It precomputes everything that does not depend on the
+// request.
 type routeHandler struct {
 	*server
 	route   route
@@ -28,16 +29,16 @@ type routeHandler struct {
 	headers []header
 }
 
-// header is one response header that is the same for each answer of a route. Its value slice is shared and never grown in
-// place: its capacity is its length.
+// header is a header that is the same in every response of a route. Responses share the value slice. Its capacity
+// equals its length, so appending to it makes a copy.
 type header struct {
 	name  string
 	value []string
 }
 
-// newRouteHandler makes the gin handler of a route.
+// newRouteHandler returns the gin handler for a route.
 func (a *server) newRouteHandler(r route) gin.HandlerFunc {
-	if r.doc != nil && r.doc.IsPublic() { // of the others it is known first who asks, see apiRoutes
+	if r.doc != nil && r.doc.IsPublic() { // other API routes check the query after authentication; see apiRoutes
 		r.handler = handler(openapi.RejectUnknownParameters(r.doc, nil, openapi.Handler(r.handler)))
 	}
 	w := &routeHandler{
@@ -72,7 +73,7 @@ func (w *routeHandler) serve(c *gin.Context) {
 		w.metrics.Done(c.Request.Method, status, took)
 		w.events.Finish(ctx, event, took)
 		if recovered != nil && (recovered == http.ErrAbortHandler || c.Writer.Size() > 0 && !c.IsAborted()) {
-			panic(http.ErrAbortHandler) // half an answer is out: cut the connection rather than pretend
+			panic(http.ErrAbortHandler) // abort the connection so that a partial response does not look complete
 		}
 	}()
 	w.prepare(c, telemetry.RequestID(ctx))
@@ -81,7 +82,7 @@ func (w *routeHandler) serve(c *gin.Context) {
 	}
 }
 
-// prepare sets what every answer has, and bounds the body.
+// prepare sets the common response headers and limits the size of the request body.
 func (w *routeHandler) prepare(c *gin.Context, requestID string) {
 	h := c.Writer.Header()
 	for _, field := range w.headers {
@@ -96,8 +97,8 @@ func (w *routeHandler) prepare(c *gin.Context, requestID string) {
 	}
 }
 
-// handlePanic logs a panic and returns the error that answers it. The text of a panic may quote a request, so only the
-// runtime's own texts are logged.
+// handlePanic logs a panic and returns the error to respond with. A panic value may contain request data, so only its
+// type is logged, unless it is a runtime error.
 func (w *routeHandler) handlePanic(ctx context.Context, recovered any) error {
 	if recovered != http.ErrAbortHandler {
 		text := fmt.Sprintf("%T", recovered)
@@ -110,7 +111,7 @@ func (w *routeHandler) handlePanic(ctx context.Context, recovered any) error {
 	return directory.Errorf(directory.KindInternal, "", "")
 }
 
-// bearerToken reads the token of RFC 6750 §2.1; the scheme ignores letter case (RFC 9110 §11.1).
+// bearerToken returns the bearer token of a request (RFC 6750 §2.1). The scheme is case-insensitive (RFC 9110 §11.1).
 func bearerToken(r *http.Request) (string, bool) {
 	scheme, token, ok := strings.Cut(r.Header.Get("Authorization"), " ")
 	if !ok || !strings.EqualFold(scheme, "Bearer") {
@@ -120,13 +121,13 @@ func bearerToken(r *http.Request) (string, bool) {
 	return token, token != ""
 }
 
-// responseHeaders returns the headers that every answer of a class has.
+// responseHeaders returns the fixed headers of all responses in a route class.
 func (a *server) responseHeaders(cl *routeClass) []header {
 	fixed := map[string]string{
 		"X-Content-Type-Options": "nosniff",
 	}
 	switch {
-	case cl.protocol == protocolSCIM: // for machines: no page, no referrer, nothing to frame
+	case cl.protocol == protocolSCIM: // SCIM clients are not browsers, so they need no referrer or frame policy
 		fixed["Cache-Control"] = "no-store"
 	case cl == classStatic:
 		fixed["Content-Security-Policy"] = "default-src 'none'"
@@ -150,7 +151,8 @@ func (a *server) responseHeaders(cl *routeClass) []header {
 	return headers
 }
 
-// handleUnmatched answers what no route matches, in the protocol that its path belongs to.
+// handleUnmatched installs the handlers for requests that match no route. The path determines the format of the error
+// response.
 func (a *server) handleUnmatched(engine *gin.Engine) {
 	newHandler := func(status int) gin.HandlerFunc {
 		handlers := make(map[string]*routeHandler)
@@ -174,7 +176,8 @@ func (a *server) handleUnmatched(engine *gin.Engine) {
 	engine.NoMethod(newHandler(http.StatusMethodNotAllowed))
 }
 
-// isConsolePathWithSlash reports whether somebody asks for a page of the console with a slash at the end, as people type addresses.
+// isConsolePathWithSlash reports whether r is a GET request for a console page with a trailing slash, which users often
+// type.
 func isConsolePathWithSlash(r *http.Request) bool {
 	path := r.URL.Path
 	return r.Method == http.MethodGet && strings.HasSuffix(path, "/") && (strings.HasPrefix(path, pathConsole+"/") || strings.HasPrefix(path, pages.Root("")+"/"))
@@ -182,7 +185,7 @@ func isConsolePathWithSlash(r *http.Request) bool {
 
 const apiRoot = "/api/"
 
-// pathRoot returns the root of the URLs that a path belongs to.
+// pathRoot returns the root that path is under: scimRoot, apiRoot or "/".
 func pathRoot(path string) string {
 	for _, root := range []string{scimRoot, apiRoot} {
 		if strings.HasPrefix(path, root) || path == strings.TrimSuffix(root, "/") {
@@ -192,7 +195,7 @@ func pathRoot(path string) string {
 	return "/"
 }
 
-// routingError answers what HTTP itself refuses.
+// routingError returns the error for status 404 or 405.
 func routingError(status int) *httpError {
 	detail := "this page does not exist"
 	if status == http.StatusMethodNotAllowed {
@@ -201,7 +204,7 @@ func routingError(status int) *httpError {
 	return &httpError{status: status, title: http.StatusText(status), detail: detail}
 }
 
-// retrySeconds returns a whole number of seconds for Retry-After, at least one.
+// retrySeconds rounds d up to whole seconds for the Retry-After header. The result is at least 1.
 func retrySeconds(d time.Duration) int {
 	return max(1, int((d+time.Second-1)/time.Second))
 }

@@ -170,7 +170,8 @@ func TestNew_rejectsMissingDependencies(t *testing.T) {
 	}
 }
 
-// BenchmarkWalk measures what surrounds a handler: the public document costs one write.
+// BenchmarkWalk measures the overhead of the middleware. It requests the public OpenAPI document, whose handler does
+// only a single write.
 func BenchmarkWalk(b *testing.B) {
 	o := newAdminEnv(b)
 	req := httptest.NewRequest("GET", "/api/v1/openapi.json", nil)
@@ -182,7 +183,7 @@ func BenchmarkWalk(b *testing.B) {
 	}
 }
 
-// discardWriter is a ResponseWriter that keeps nothing.
+// discardWriter is an http.ResponseWriter that discards the response.
 type discardWriter struct{ header http.Header }
 
 func (s *discardWriter) Header() http.Header         { return s.header }

@@ -20,7 +20,7 @@ import (
 	"domicile/scim"
 )
 
-// serveOne serves one handler at /x with everything that surrounds a route.
+// serveOne starts a server with a single handler at /x, wrapped in the same middleware as a real route.
 func serveOne(t *testing.T, cl routeClass, handle handler) *httptest.Server {
 	t.Helper()
 	logger := slog.New(slog.DiscardHandler)

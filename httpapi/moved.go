@@ -12,8 +12,9 @@ import (
 	"domicile/internal/ui"
 )
 
-// unlessMoved is a handler of a page where somebody says whose they are. If that organization has left, they learn where it is now. A link leads
-// there, not a redirect: nothing that they typed or that a provider sent goes to another region.
+// unlessMoved wraps the handler of a page on which users identify their organization. If the organization has moved, it
+// shows a link to the new location instead. It does not redirect, so that neither the user's input nor data from an
+// identity provider is sent to another region.
 func (a *server) unlessMoved(next handler) handler {
 	return func(c *gin.Context) error {
 		if err := c.Request.ParseForm(); err != nil && c.Request.Method == http.MethodPost {
@@ -26,11 +27,11 @@ func (a *server) unlessMoved(next handler) handler {
 	}
 }
 
-// requestedOrganization returns the most exact of the names that a request has for an organization.
+// requestedOrganization returns the most specific identifier of an organization in the request.
 func requestedOrganization(c *gin.Context) string {
 	form := c.Request.Form
 	named := cmp.Or(c.Param("slug"), c.Param("connection"), form.Get("connection"), extractSlug(form.Get("organization")))
-	if named != "" || strings.HasPrefix(c.FullPath(), invitedSignIn.path) { // the address of a guest says nothing about the host
+	if named != "" || strings.HasPrefix(c.FullPath(), invitedSignIn.path) { // an invited user's email domain does not identify the organization
 		return named
 	}
 	return directory.EmailDomain(normalizeEmail(form.Get("email")))
@@ -43,7 +44,7 @@ func (a *server) renderMovedPage(c *gin.Context, move *directory.Move) error {
 	}
 	link = cmp.Or(a.appSignInURL(c, move.Other.Region, c.Request.Form.Get("return_to")), link)
 	frame := a.frame("Your organization has moved")
-	frame.Region = "" // its data did not stay here
+	frame.Region = "" // the organization's data is no longer stored here
 	message := ui.Message{
 		Frame: frame, Tone: ui.ToneNotice, Heading: "Your organization has moved",
 		Text: "It is now hosted in %s.", Values: []any{move.Other.Region.Name}, Advice: "Sign in there, and update your bookmarks.",

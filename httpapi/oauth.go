@@ -23,7 +23,8 @@ var (
 	classOAuth    = &routeClass{name: "oauth", protocol: protocolOAuth, maxBody: 64 << 10, timeout: 20 * time.Second}
 )
 
-// oauthRoutes is the authorization server for identity providers. Its page is a page like those of sign-in.
+// oauthRoutes returns the routes of the OAuth 2.0 authorization server for identity providers. Its consent page uses
+// the same route class as the sign-in pages.
 func (a *server) oauthRoutes() []route {
 	if a.OAuth == nil {
 		return nil
@@ -37,12 +38,12 @@ func (a *server) oauthRoutes() []route {
 	}
 }
 
-// getOAuthMetadata answers GET /.well-known/oauth-authorization-server (RFC 8414 §3).
+// getOAuthMetadata handles GET /.well-known/oauth-authorization-server (RFC 8414 §3).
 func (a *server) getOAuthMetadata(c *gin.Context) error {
 	return openapi.Respond(c, http.StatusOK, a.OAuth.Metadata())
 }
 
-// oauthTokenResponse is RFC 6749 §5.1.
+// oauthTokenResponse is a successful access token response (RFC 6749 §5.1).
 type oauthTokenResponse struct {
 	AccessToken  string `json:"access_token"`
 	TokenType    string `json:"token_type"`
@@ -51,7 +52,7 @@ type oauthTokenResponse struct {
 	Scope        string `json:"scope"`
 }
 
-// issueOAuthTokens answers POST /oauth/token.
+// issueOAuthTokens handles POST /oauth/token.
 func (a *server) issueOAuthTokens(c *gin.Context) error {
 	request, err := parseOAuthRequest(c)
 	if err != nil {
@@ -67,7 +68,7 @@ func (a *server) issueOAuthTokens(c *gin.Context) error {
 	})
 }
 
-// revokeGrant answers POST /oauth/revoke (RFC 7009 §2.2): an empty answer, whether or not there was such a token.
+// revokeGrant handles POST /oauth/revoke (RFC 7009 §2.2). The response is empty, whether or not the token existed.
 func (a *server) revokeGrant(c *gin.Context) error {
 	request, err := parseOAuthRequest(c)
 	if err != nil {
@@ -81,7 +82,7 @@ func (a *server) revokeGrant(c *gin.Context) error {
 	return nil
 }
 
-// parseOAuthRequest reads the form post of a client.
+// parseOAuthRequest parses the form that an OAuth client posted.
 func parseOAuthRequest(c *gin.Context) (authserver.Request, error) {
 	c.Writer.Header().Set("Pragma", "no-cache") // RFC 6749 §5.1
 	const form = "application/x-www-form-urlencoded"
@@ -97,7 +98,7 @@ func parseOAuthRequest(c *gin.Context) (authserver.Request, error) {
 	return authserver.Request{Authorization: c.GetHeader("Authorization"), Form: c.Request.PostForm}, nil
 }
 
-// getConsent answers GET /oauth/authorize: the page on which an owner approves.
+// getConsent handles GET /oauth/authorize, the page on which an owner approves a client.
 func (a *server) getConsent(c *gin.Context) error {
 	prompt, err := a.OAuth.Authorize(c.Request.Context(), c.Request.URL.Query())
 	if err != nil {
@@ -106,7 +107,8 @@ func (a *server) getConsent(c *gin.Context) error {
 	return a.render(c, http.StatusOK, a.newConsentPage(prompt, ""))
 }
 
-// postConsent answers POST /oauth/authorize: back to the client, or the page again.
+// postConsent handles POST /oauth/authorize. It redirects to the client, or shows the page again if the approval code
+// is invalid.
 func (a *server) postConsent(c *gin.Context) error {
 	if !a.isSameOrigin(c.Request) {
 		return a.rejectCrossOriginForm(c)
@@ -140,8 +142,8 @@ func (a *server) newConsentPage(q *oauth.ConsentRequest, notice string) ui.Conne
 	return page
 }
 
-// handleConsentError takes an error to the client where that is known to be its own address, and else to the person (RFC 6749
-// §4.1.2.1).
+// handleConsentError redirects an error to the client if the redirect URI is known to belong to it. Otherwise it shows
+// the error to the user (RFC 6749 §4.1.2.1).
 func (a *server) handleConsentError(c *gin.Context, err error) error {
 	authErr, ok := errors.AsType[*authserver.Error](err)
 	if !ok {
@@ -159,13 +161,13 @@ func (a *server) handleConsentError(c *gin.Context, err error) error {
 	})
 }
 
-// oauthErrorResponse is the error body of RFC 6749 §5.2.
+// oauthErrorResponse is the body of an OAuth 2.0 error response (RFC 6749 §5.2).
 type oauthErrorResponse struct {
 	Error       string `json:"error"`
 	Description string `json:"error_description,omitempty"`
 }
 
-// toOAuthHTTPError is toHTTPError in the words of OAuth 2.0: the title is the error code.
+// toOAuthHTTPError is like toHTTPError, but sets the title to an OAuth 2.0 error code.
 func toOAuthHTTPError(err error) *httpError {
 	if authErr, ok := errors.AsType[*authserver.Error](err); ok {
 		r := &httpError{status: http.StatusBadRequest, kind: directory.KindInvalid, title: string(authErr.Code), detail: authErr.Detail}

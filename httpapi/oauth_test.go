@@ -26,7 +26,7 @@ const (
 	oauthCallback = "https://idp.example/callback"
 )
 
-// oauthEnv is an authorization server in a world, with one organization and its client.
+// oauthEnv is a test region with one organization and an OAuth client for SCIM.
 type oauthEnv struct {
 	*testEnv
 	service *oauth.Service
@@ -61,12 +61,12 @@ func (a *oauthEnv) approve() string {
 	return string(approval.Code)
 }
 
-// context makes the stock client trust the world.
+// context returns a context that makes the oauth2 package trust the test server's certificate.
 func (a *oauthEnv) context() context.Context {
 	return context.WithValue(a.t.Context(), oauth2.HTTPClient, a.server.Client())
 }
 
-// config is the stock client's.
+// config returns the client's configuration for the oauth2 package.
 func (a *oauthEnv) config() *oauth2.Config {
 	return &oauth2.Config{
 		ClientID: string(a.client), ClientSecret: oauthSecret, RedirectURL: oauthCallback, Scopes: []string{"scim"},
@@ -74,19 +74,19 @@ func (a *oauthEnv) config() *oauth2.Config {
 	}
 }
 
-// listUsers asks for the organization's users with a client that has a token.
+// listUsers requests the organization's SCIM users with an authenticated client and returns the status code.
 func (a *oauthEnv) listUsers(client *http.Client) int {
 	a.t.Helper()
 	return a.roundTrip(client.Do, a.newRequest(http.MethodGet, "/scim/v2/"+string(a.org)+"/Users", "")).status
 }
 
-// post sends a form by hand, as a client does.
+// post submits a form directly, without the oauth2 package.
 func (a *oauthEnv) post(path string, form url.Values, header ...string) reply {
 	a.t.Helper()
 	return a.do(a.browser(), http.MethodPost, path, form, header...)
 }
 
-// wantOAuthError checks an error of RFC 6749 §5.2.
+// wantOAuthError checks that the response is an error as defined in RFC 6749 §5.2.
 func wantOAuthError(t *testing.T, v reply, status int, code authserver.Code) {
 	t.Helper()
 	wantJSONError(t, v, status, string(code))
@@ -99,7 +99,7 @@ func wantOAuthError(t *testing.T, v reply, status int, code authserver.Code) {
 	}
 }
 
-// TestOAuth_clientCredentials: a stock client gets a token, either way, and the token opens the directory.
+// A standard OAuth client can get a token with either authentication style and use it for SCIM requests.
 func TestOAuth_clientCredentials(t *testing.T) {
 	a := newOAuthEnv(t)
 	for name, style := range map[string]oauth2.AuthStyle{"basic": oauth2.AuthStyleInHeader, "post": oauth2.AuthStyleInParams} {
@@ -125,8 +125,8 @@ func TestOAuth_clientCredentials(t *testing.T) {
 	}
 }
 
-// TestOAuth_authorizationCode: a stock client sends the owner's browser, gets a code on one node, changes it for tokens on
-// another, refreshes, and revokes.
+// A standard OAuth client redirects the owner's browser, gets a code from one node, and exchanges it for tokens on
+// another node. It then refreshes and revokes the tokens.
 func TestOAuth_authorizationCode(t *testing.T) {
 	a := newOAuthEnv(t)
 	config, verifier, browser := a.config(), oauth2.GenerateVerifier(), a.browser()
@@ -181,7 +181,7 @@ func TestOAuth_authorizationCode(t *testing.T) {
 	}
 }
 
-// TestOAuth_redirectsErrorsOnlyToRegisteredURI: the person hears what the client may not.
+// An invalid redirect URI is reported to the user on a page. Other errors are sent to the client's redirect URI.
 func TestOAuth_redirectsErrorsOnlyToRegisteredURI(t *testing.T) {
 	a := newOAuthEnv(t)
 	config := a.config()
@@ -233,7 +233,7 @@ func TestOAuth_tokenErrors(t *testing.T) {
 	}
 }
 
-// TestOAuth_metadataEndpointsExist: what the document names is there.
+// Every endpoint in the metadata document must exist.
 func TestOAuth_metadataEndpointsExist(t *testing.T) {
 	a := newOAuthEnv(t)
 	resp := a.get(a.browser(), "/.well-known/oauth-authorization-server")

@@ -7,7 +7,7 @@ import (
 	"domicile/httpapi/openapi"
 )
 
-// buildOpenAPI writes the OpenAPI document of the routes that have an operation.
+// buildOpenAPI generates the OpenAPI document for the routes that are API operations.
 func buildOpenAPI(routes []route, region directory.Region) ([]byte, error) {
 	var described []*openapi.Route
 	for _, r := range routes {
@@ -18,7 +18,7 @@ func buildOpenAPI(routes []route, region directory.Region) ([]byte, error) {
 	return openapi.Document(described, region)
 }
 
-// getOpenAPI answers GET /api/v1/openapi.json.
+// getOpenAPI handles GET /api/v1/openapi.json.
 func (a *server) getOpenAPI(c *gin.Context) error {
 	document, err := a.openAPI()
 	if err != nil {

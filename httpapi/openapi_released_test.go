@@ -12,7 +12,7 @@ import (
 	"domicile/internal/release"
 )
 
-// releasedContract reads the document that was saved for a release.
+// releasedContract returns the contract of the OpenAPI document that was saved for a release.
 func releasedContract(t *testing.T, version string) contract {
 	t.Helper()
 	file := "testdata/openapi-" + version + ".json"
@@ -45,8 +45,9 @@ func lastRelease(t *testing.T) string {
 	return version
 }
 
-// TestOpenAPI_isBackwardCompatible compares with the document of the last release: what a client may rely on is there, with the same type, and its
-// requests need nothing more. The commit that drops -dev from the version must save its own document for the next comparison.
+// The OpenAPI document must be compatible with that of the last release. Everything that a client may rely on still
+// exists with the same type, and requests have no new required fields. The commit that removes -dev from the version
+// must save its own document for the next comparison.
 func TestOpenAPI_isBackwardCompatible(t *testing.T) {
 	released, current := releasedContract(t, lastRelease(t)), currentContract(t)
 	if version := release.Version(); !strings.Contains(version, "-dev") {
@@ -69,14 +70,14 @@ func TestOpenAPI_isBackwardCompatible(t *testing.T) {
 	}
 }
 
-// contract is what a document says of the operations, a line for each thing.
+// contract is a flattened form of an OpenAPI document, with one string for each fact about an operation.
 type contract struct {
 	schemas  map[string]contractSchema
-	provided map[string]bool   // "get /api/v1/members: response 200.members[].id is string"
-	required map[string]string // "post /api/v1/organizations: request.slug", and what it is a part of
+	provided map[string]bool   // such as "get /api/v1/members: response 200.members[].id is string"
+	required map[string]string // maps a required input, such as "post /api/v1/organizations: request.slug", to its parent
 }
 
-// contractSchema is a schema.
+// contractSchema holds the parts of a JSON schema that a contract covers.
 type contractSchema struct {
 	Reference  string `json:"$ref"`
 	Type       any
@@ -86,7 +87,7 @@ type contractSchema struct {
 	Required   []string
 }
 
-// contractBody is a body in each of its media types.
+// contractBody is a request or response body, with a schema for each media type.
 type contractBody struct {
 	Content map[string]struct{ Schema contractSchema }
 }
@@ -133,7 +134,7 @@ func readContract(t *testing.T, text []byte) contract {
 	return c
 }
 
-// add notes what a schema says of a place and of all that is in it.
+// add records the facts that schema states about the value at location and about all nested values.
 func (c contract) add(location string, schema contractSchema) {
 	if schema.Reference != "" {
 		schema = c.schemas[path.Base(schema.Reference)]

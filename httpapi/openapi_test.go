@@ -16,7 +16,7 @@ import (
 
 var openAPIOutput = flag.String("openapi", "", "file to write the OpenAPI document to, for make openapi")
 
-// buildOpenAPIDocument is the OpenAPI document of the registered routes, and those routes.
+// buildOpenAPIDocument returns the decoded OpenAPI document and the routes that it was generated from.
 func buildOpenAPIDocument(t *testing.T) (map[string]any, []route) {
 	t.Helper()
 	routes := new(server).routes()
@@ -95,7 +95,7 @@ func TestOpenAPI_matchesManual(t *testing.T) {
 	}
 }
 
-// TestOpenAPI_hasValidStructure checks what OpenAPI 3.1 wants of a document.
+// The document must have the structure that OpenAPI 3.1 requires.
 func TestOpenAPI_hasValidStructure(t *testing.T) {
 	doc, _ := buildOpenAPIDocument(t)
 	if doc["openapi"] != "3.1.0" {
@@ -120,8 +120,9 @@ func TestOpenAPI_hasValidStructure(t *testing.T) {
 	}
 }
 
-// TestOpenAPI_lint holds what Redocly and Spectral found where there is no Node.js to run them (make openapi): each operation says
-// who may ask, if only that anybody may, by schemes that there are, and has tags that the document knows.
+// TestOpenAPI_lint repeats the checks that have failed in Redocly and Spectral (make openapi), so that they also run
+// without Node.js. Every operation must declare its security requirements, even if it is public, and may use only the
+// security schemes and tags that the document defines.
 func TestOpenAPI_lint(t *testing.T) {
 	doc, _ := buildOpenAPIDocument(t)
 	schemes := doc["components"].(map[string]any)["securitySchemes"].(map[string]any)
@@ -189,7 +190,7 @@ func checkOperation(t *testing.T, path, method string, op map[string]any, ids ma
 	_, hasBody := op["requestBody"]
 	isAction := slices.ContainsFunc([]string{"/transfer", "/verify", "/approvals", "{user}/restore", "/replay", "/rotate-secret", "/finish-rotation", "/freeze", "/unfreeze", "/reseal", "/backups",
 		"/allow", "/keep", "/directory-sync/request", "{connection}/enable", "{connection}/disable", "{webhook}/test", "/console-links", "/directory-sync/withdraw", "/directory-sync/activate"}, func(suffix string) bool {
-		return strings.HasSuffix(path, suffix) // is told, with nothing to say
+		return strings.HasSuffix(path, suffix) // these actions take no request body
 	})
 	if takesBody := method == "post" && !isAction || method == "put" || method == "patch"; hasBody != takesBody {
 		t.Errorf("%s: a body: %t", id, hasBody)

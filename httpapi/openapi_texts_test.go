@@ -12,17 +12,17 @@ import (
 	"domicile/text/texttest"
 )
 
-// stringInput is a text that some operation takes.
+// stringInput is a string field or query parameter that an operation accepts.
 type stringInput struct {
 	operation string
-	path      []string // of the objects and lists around it, and its own name
+	path      []string // names of the enclosing objects and arrays, followed by the field's name
 	schema    *openapi.Schema
-	inArray   bool // it is in a list
+	inArray   bool // whether the field is an array of strings
 }
 
-// findStringInputs finds the texts within a schema.
+// findStringInputs returns the string fields in a schema, including nested ones.
 func findStringInputs(operation string, s *openapi.Schema, path []string) (all []stringInput) {
-	if s.Open { // its members are checked elsewhere
+	if s.Open { // the fields of an open object are checked elsewhere
 		return nil
 	}
 	for name, property := range s.Properties {
@@ -43,7 +43,7 @@ func findStringInputs(operation string, s *openapi.Schema, path []string) (all [
 	return all
 }
 
-// allStringInputs finds every text that the API takes, by its operations.
+// allStringInputs returns the string inputs of all API operations.
 func allStringInputs(t *testing.T) []stringInput {
 	t.Helper()
 	var all []stringInput
@@ -65,7 +65,8 @@ func allStringInputs(t *testing.T) []stringInput {
 	return all
 }
 
-// decode has an operation read a text at its place, and returns what it understood, or Refused.
+// decode decodes a request in which this field is set to input. It returns the normalized value, or texttest.Rejected if
+// the input is rejected.
 func (g *stringInput) decode(t *testing.T, input string) string {
 	t.Helper()
 	schema := g.schema
@@ -112,12 +113,12 @@ func collectStrings(v any, out *[]string) {
 	}
 }
 
-// TestAPI_everyStringInputIsNormalized goes through every text that an operation takes, in a body or a query: its field names its kind,
-// and what people write is read as they meant it.
+// Every string that an operation accepts in a body or query must declare its kind of text. Common ways of writing a
+// value of that kind must be normalized correctly.
 func TestAPI_everyStringInputIsNormalized(t *testing.T) {
 	kinds := make(map[string]int)
 	for _, g := range allStringInputs(t) {
-		if len(g.schema.Enum) > 0 || g.schema.Format == "date-time" { // which are kinds, too
+		if len(g.schema.Enum) > 0 || g.schema.Format == "date-time" { // enums and times need no kind of text
 			kinds["choice or time"]++
 			continue
 		}
@@ -128,7 +129,7 @@ func TestAPI_everyStringInputIsNormalized(t *testing.T) {
 		kinds[g.schema.Text]++
 		for input, want := range texttest.Spellings[g.schema.Text] {
 			if !g.inArray && strings.Contains(want, " | ") || g.schema.MaxLength > 0 && len(want) > g.schema.MaxLength && !g.inArray {
-				want = texttest.Rejected // one is wanted, or a shorter one
+				want = texttest.Rejected // the field takes only one value, or the value is too long
 			}
 			if got := g.decode(t, input); got != want {
 				t.Errorf("%s: %q in %s was read as %q, want %q", g.operation, input, strings.Join(g.path, "."), got, want)

@@ -12,10 +12,12 @@ import (
 	"domicile/oidc"
 )
 
-// defaultPageCSP lets a page show our style sheet and mark and send forms, and nothing else: no script at all, but for our own
-// file on the few pages that ask the browser for a passkey (pageCSP adds that). Browsers hold a redirect that answers a form
-// against form-action, and the answer to the sign-in form leads to an identity provider: anywhere on https, and in dev on
-// http.
+// defaultPageCSP returns the Content Security Policy for pages. It allows only our own style sheets and images, and
+// form submissions. Scripts are blocked, but pageCSP allows our own script on the pages that need it, such as those
+// that prompt for a passkey.
+//
+// Browsers also apply form-action to the redirect after a form submission. The sign-in form redirects to an identity
+// provider, so the policy allows any HTTPS URL, and in development mode any HTTP URL.
 func (a *server) defaultPageCSP() string {
 	return buildCSP("form-action 'self' " + strings.Join(a.formSchemes(), " ") + "; ")
 }
@@ -31,13 +33,14 @@ func (a *server) formSchemes() []string {
 	return []string{"https:"}
 }
 
-// pageCSP is defaultPageCSP for one page. The redirects after a form of the sign-in or sign-out may end at a mobile or desktop application.
-// Where there is one, these pages go without form-action: a list of all schemes could outgrow a header, and would stop no more than
-// "https:" does.
+// pageCSP returns the Content Security Policy for a specific page. The redirects after a sign-in or sign-out form may
+// end at a mobile or desktop application. If the region has such an application, pages outside the console omit
+// form-action. A list of all URL schemes could exceed the header size limit, and would be no safer than allowing
+// "https:".
 func (a *server) pageCSP(c *gin.Context, page ui.Page) string {
 	policy := a.defaultPageCSP()
 	if _, isConsole := page.(ui.Console); isConsole {
-		policy += "; connect-src 'self'" // it fetches itself anew
+		policy += "; connect-src 'self'" // console pages fetch live updates
 	} else if a.Apps != nil && a.Apps.UsesOtherSchemes(c.Request.Context(), a.formSchemes()) {
 		policy = buildCSP("")
 	}
@@ -51,7 +54,7 @@ func (a *server) frame(title string) ui.Frame {
 	return ui.Frame{Title: title, Region: a.Region.Name, Brand: a.Brand(), Dev: a.Dev}
 }
 
-// render answers with a page.
+// render writes an HTML page as the response.
 func (a *server) render(c *gin.Context, status int, page ui.Page) error {
 	var body bytes.Buffer
 	if err := a.pages.Render(&body, a.language(c), a.applyBrand(c, page)); err != nil {
@@ -62,12 +65,12 @@ func (a *server) render(c *gin.Context, status int, page ui.Page) error {
 	h.Set("Content-Security-Policy", a.pageCSP(c, page))
 	h.Set("Cross-Origin-Opener-Policy", "same-origin")
 	c.Writer.WriteHeader(status)
-	_, _ = c.Writer.Write(body.Bytes()) // a lost client is nobody's error
+	_, _ = c.Writer.Write(body.Bytes()) // fails only if the client disconnected
 	return nil
 }
 
-// renderUnavailable says that this node cannot know who is signed in. With again, the page asks once more by itself: only where
-// asking changes nothing.
+// renderUnavailable renders a 503 page for when this node cannot check the session. If autoRetry is true, the page
+// reloads automatically. Set it only if the request is safe to repeat.
 func (a *server) renderUnavailable(c *gin.Context, autoRetry bool) error {
 	h := c.Writer.Header()
 	h.Set("Retry-After", pageRetrySeconds)
@@ -85,7 +88,7 @@ func (a *server) renderUnavailable(c *gin.Context, autoRetry bool) error {
 	return a.render(c, http.StatusServiceUnavailable, page)
 }
 
-// rejectCrossOriginForm answers a form that another site sent, or that cannot be read.
+// rejectCrossOriginForm responds to a form that was submitted from another site.
 func (a *server) rejectCrossOriginForm(c *gin.Context) error {
 	return a.render(c, http.StatusForbidden, ui.Message{
 		Frame: a.frame("Not accepted"), Tone: ui.ToneTrouble, Heading: "This form was not accepted",
@@ -93,8 +96,9 @@ func (a *server) rejectCrossOriginForm(c *gin.Context) error {
 	})
 }
 
-// isSameOrigin reports whether a request that changes something comes from one of our own pages. Browsers say so themselves
-// (Fetch Metadata); older ones send an Origin. A client without either is no browser, and brings no cookies of a victim.
+// isSameOrigin reports whether a write request comes from one of our own pages. Current browsers send Sec-Fetch-Site
+// (Fetch Metadata), and older ones send Origin. A client that sends neither is not a browser, so it cannot be tricked
+// into sending a victim's cookies.
 func (a *server) isSameOrigin(r *http.Request) bool {
 	if site := r.Header.Get("Sec-Fetch-Site"); site != "" {
 		return site == "same-origin" || site == "none"
@@ -104,10 +108,10 @@ func (a *server) isSameOrigin(r *http.Request) bool {
 		return true
 	}
 	u, err := url.Parse(origin)
-	return err == nil && u.Host == r.Host // the page was reached by another of our names, a node's own address say
+	return err == nil && u.Host == r.Host // the page was loaded from another of our host names, such as a node's own address
 }
 
-// loginOrigin is scheme and authority of the sign-in page, as browsers reach it.
+// loginOrigin returns the public origin (scheme, host and port) of the sign-in page.
 func (a *server) loginOrigin() string {
 	u, err := url.Parse(a.Region.LoginURL)
 	if err != nil {
@@ -116,7 +120,8 @@ func (a *server) loginOrigin() string {
 	return u.Scheme + "://" + u.Host
 }
 
-// redirect sends the browser to a path of ours with a GET, whatever this request was (RFC 9110 §15.4.4).
+// redirect sends the browser to a local path. It uses status 303, so the next request is always a GET (RFC 9110
+// §15.4.4). Any other URL is replaced with "/".
 func redirect(c *gin.Context, path string) error {
 	if u, err := url.Parse(path); err != nil || u.IsAbs() || u.Host != "" {
 		path = "/"
@@ -127,7 +132,7 @@ func redirect(c *gin.Context, path string) error {
 	return nil
 }
 
-// getAsset answers GET /static/:file.
+// getAsset handles GET /static/:file.
 func (a *server) getAsset(c *gin.Context) error {
 	asset, ok := a.pages.Asset(c.Param("file"))
 	if !ok {
@@ -136,7 +141,8 @@ func (a *server) getAsset(c *gin.Context) error {
 	return sendAsset(c, asset, ok)
 }
 
-// sendAsset answers with an asset, if it was found. A name contains the hash of its content, so browsers need not ask again.
+// sendAsset writes an asset, or returns a 404 error if found is false. Asset names contain a hash of the content, so
+// browsers can cache them indefinitely.
 func sendAsset(c *gin.Context, asset ui.Asset, found bool) error {
 	if !found {
 		return routingError(http.StatusNotFound)
@@ -144,7 +150,7 @@ func sendAsset(c *gin.Context, asset ui.Asset, found bool) error {
 	h := c.Writer.Header()
 	h.Set("Content-Type", asset.ContentType)
 	h.Set("Cache-Control", "public, max-age=31536000, immutable")
-	if strings.HasPrefix(asset.ContentType, "image/svg") { // drawings have styles and pictures of their own; opened by itself, one can do nothing
+	if strings.HasPrefix(asset.ContentType, "image/svg") { // allow inline styles and images, but sandbox an SVG that is opened directly
 		h.Set("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'; img-src data:; sandbox")
 	}
 	_, _ = c.Writer.Write(asset.Body)

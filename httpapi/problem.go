@@ -14,19 +14,20 @@ import (
 	"domicile/scim"
 )
 
-// httpError is an error on its way out: what the caller may know of it.
+// httpError is an error that is ready to be written as a response. Except for cause, it contains only what the client
+// may see.
 type httpError struct {
 	status     int
-	kind       directory.Kind // 0 where HTTP itself refuses (405, 415)
+	kind       directory.Kind // 0 for errors of the HTTP layer, such as 405 and 415
 	title      string
 	field      string
 	detail     string
-	message    message.Message    // detail, for translation; zero if detail is a finished text
-	also       []*directory.Error // what else is wrong with the same request
+	message    message.Message    // translatable form of detail; zero if detail has no format
+	also       []*directory.Error // further errors in the same request
 	retryAfter time.Duration
-	scimType   string // of a SCIM error
-	challenge  string // of WWW-Authenticate, where the service has its own
-	cause      error  // for the log, when it is our fault
+	scimType   string // set only for SCIM errors
+	challenge  string // overrides the default WWW-Authenticate value
+	cause      error  // logged if the error is internal
 	preview    *api.AccessPreview
 }
 
@@ -44,7 +45,7 @@ func (r *httpError) translate(l *ui.Language) string {
 	return ui.ToSentence(l.Translate(r.message))
 }
 
-// additionalErrors returns what else is wrong with the request, as the API reports it.
+// additionalErrors returns the further errors in the request, in the format of the API.
 func (r *httpError) additionalErrors() (errs []api.Fault) {
 	for _, other := range r.also {
 		errs = append(errs, api.Fault{Field: other.Field, Detail: other.Detail})
@@ -52,13 +53,13 @@ func (r *httpError) additionalErrors() (errs []api.Fault) {
 	return errs
 }
 
-// errorStatus is what a kind of error is in HTTP.
+// errorStatus is the HTTP status and title for a kind of error.
 type errorStatus struct {
 	status int
 	title  string
 }
 
-// statusByKind has a row per kind.
+// statusByKind maps each kind of error to its HTTP status and title.
 var statusByKind = map[directory.Kind]errorStatus{
 	directory.KindInternal:        {http.StatusInternalServerError, "Internal error"},
 	directory.KindInvalid:         {http.StatusBadRequest, "Invalid request"},
@@ -75,7 +76,8 @@ var statusByKind = map[directory.Kind]errorStatus{
 	directory.KindMoved:           {http.StatusMisdirectedRequest, "Moved"},
 }
 
-// toHTTPError translates any error once, for all protocols. What is not ours is a fault, whose text is never shown.
+// toHTTPError converts any error to an httpError, independent of the protocol. Errors of unknown types are treated as
+// internal, and their text is never sent to the client.
 func toHTTPError(err error) *httpError {
 	if r, ok := errors.AsType[*httpError](err); ok {
 		return r
@@ -94,7 +96,7 @@ func toHTTPError(err error) *httpError {
 		return fromDirectoryError(directory.Errorf(directory.KindTooLarge, "", "the body must have at most %d bytes", tooLarge.Limit))
 	}
 	switch {
-	case errors.Is(err, context.Canceled): // the client has gone; nobody reads this
+	case errors.Is(err, context.Canceled): // the client disconnected and will not see the response
 		return &httpError{status: http.StatusRequestTimeout, title: http.StatusText(http.StatusRequestTimeout)}
 	case errors.Is(err, context.DeadlineExceeded):
 		return fromDirectoryError(directory.Unavailable(time.Second, err, "the answer took too long"))
@@ -107,7 +109,7 @@ func fromDirectoryError(e *directory.Error) *httpError {
 	if !known {
 		e, v = &directory.Error{Kind: directory.KindInternal, Err: e}, statusByKind[directory.KindInternal]
 	}
-	if e.Kind == directory.KindTooLarge && e.RetryAfter > 0 { // it was done too often
+	if e.Kind == directory.KindTooLarge && e.RetryAfter > 0 { // a rate limit, not a size limit
 		v = errorStatus{http.StatusTooManyRequests, http.StatusText(http.StatusTooManyRequests)}
 	}
 	r := &httpError{
@@ -123,22 +125,23 @@ func fromDirectoryError(e *directory.Error) *httpError {
 	return r
 }
 
-// toSCIMHTTPError is toHTTPError in the words of the SCIM service, which knows scimTypes and its clients' habits.
+// toSCIMHTTPError is like toHTTPError, but lets package scim choose the status, scimType and detail that SCIM clients
+// expect.
 func toSCIMHTTPError(err error) *httpError {
 	r := toHTTPError(err)
 	if r.kind == 0 || r.status == http.StatusRequestEntityTooLarge {
-		return r // what HTTP itself refuses
+		return r // an error of the HTTP layer
 	}
 	scimErr := scim.ToError(err)
 	r.status, r.scimType, r.detail, r.challenge = scimErr.Status, scimErr.ScimType, scimErr.Detail, scimErr.Challenge
 	r.retryAfter = time.Duration(scimErr.RetryAfter) * time.Second
 	if r.kind == directory.KindInternal && scimErr.Status != http.StatusInternalServerError {
-		r.kind, r.cause = kindForStatus(scimErr.Status), nil // the engine's own refusal, not a fault of ours
+		r.kind, r.cause = kindForStatus(scimErr.Status), nil // the SCIM engine rejected the request, so this is not an internal error
 	}
 	return r
 }
 
-// kindForStatus names a refusal that came without a kind, for the request event.
+// kindForStatus returns the error kind to record in the request event for an error that has only a status.
 func kindForStatus(status int) directory.Kind {
 	for kind, v := range statusByKind {
 		if v.status == status && kind != directory.KindExpired && kind != directory.KindReplayed {

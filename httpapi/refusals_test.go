@@ -13,10 +13,11 @@ import (
 	"domicile/internal/ui/uitest"
 )
 
-// sentenceLike are the texts that people read on the pages for signing in: in the fields of package ui's structs, and as notices.
+// sentenceLike matches the strings that users read on the sign-in pages, either in fields of the structs of package ui
+// or as notices.
 var sentenceLike = regexp.MustCompile(`^[“%A-Z][^_/]*$`)
 
-// TestPageStrings_areTranslated wants what this package says to people in every language.
+// Every user-facing string in this package must be translated into every language.
 func TestPageStrings_areTranslated(t *testing.T) {
 	found := 0
 	uitest.Inspect(t, func(n ast.Node, at token.Position) bool {
@@ -31,7 +32,7 @@ func TestPageStrings_areTranslated(t *testing.T) {
 			if key, ok := n.Key.(*ast.Ident); ok && regexp.MustCompile("^(Heading|Text|Advice|Action|title)$").MatchString(key.Name) {
 				check(n.Value)
 			}
-			if _, ok := n.Key.(*ast.SelectorExpr); ok { // the notices about a changed address
+			if _, ok := n.Key.(*ast.SelectorExpr); ok { // notices about a changed email address
 				check(n.Value)
 			}
 		case *ast.ValueSpec:
@@ -52,7 +53,7 @@ func TestPageStrings_areTranslated(t *testing.T) {
 	}
 }
 
-// The page of a refusal has its heading and its text in every language.
+// The title and the detail of every error page must be translated.
 func TestErrorPages_areTranslated(t *testing.T) {
 	all := []*httpError{routingError(http.StatusNotFound), routingError(http.StatusMethodNotAllowed)}
 	for kind := range statusByKind {

@@ -22,20 +22,20 @@ import (
 	"domicile/scim"
 )
 
-// protocol is how one service speaks of what it refuses.
+// protocol defines how a service reports errors.
 type protocol struct {
-	convert func(err error) *httpError                                      // what an error is there
-	write   func(a *server, c *gin.Context, r *httpError, requestID string) // how it is written
+	convert func(err error) *httpError                                      // converts an error for this protocol
+	write   func(a *server, c *gin.Context, r *httpError, requestID string) // writes the error response
 }
 
-// protocols of the three services.
+// Error formats for SCIM, the JSON API and HTML pages.
 var (
 	protocolSCIM    = &protocol{toSCIMHTTPError, writeSCIMError}
 	protocolProblem = &protocol{toHTTPError, writeProblem}
 	protocolPage    = &protocol{toHTTPError, writeErrorPage}
 )
 
-// protocolForRoot returns the protocol below a root.
+// protocolForRoot returns the protocol of the paths under root.
 func protocolForRoot(root string) *protocol {
 	switch root {
 	case scimRoot:
@@ -47,7 +47,8 @@ func protocolForRoot(root string) *protocol {
 	}
 }
 
-// writeError answers with what err is in the protocol, unless an answer has begun.
+// writeError records err and writes it in the format of protocol p. It writes nothing if the response has already
+// started.
 func (a *server) writeError(c *gin.Context, p *protocol, err error) {
 	r := p.convert(err)
 	ctx := c.Request.Context()
@@ -72,7 +73,8 @@ func (a *server) writeError(c *gin.Context, p *protocol, err error) {
 	p.write(a, c, r, h.Get("X-Request-Id"))
 }
 
-// bearerChallenge is RFC 6750 §3: it names an error only where a token was given.
+// bearerChallenge returns the value of the WWW-Authenticate header. It includes an error code only if the request has a
+// token (RFC 6750 §3).
 func bearerChallenge(r *http.Request) string {
 	if _, ok := bearerToken(r); ok {
 		return `Bearer realm="domicile", error="invalid_token"`
@@ -106,11 +108,11 @@ func writeErrorPage(a *server, c *gin.Context, r *httpError, requestID string) {
 	action, link, form := "Go to sign-in", pathLogin, url.Values(nil)
 	switch path := c.Request.URL.Path; {
 	case !strings.HasPrefix(path, pathConsole+"/") && !strings.HasPrefix(path, pages.Root("")):
-	case r.status >= http.StatusTooManyRequests && c.Request.PostForm != nil: // it passes, and the form is there to be sent again
+	case r.status >= http.StatusTooManyRequests && c.Request.PostForm != nil: // the error is temporary, so let the user submit the form again
 		action, form = "", c.Request.PostForm
 	case r.status == http.StatusServiceUnavailable:
 		action, link = "Try again", oidc.SanitizeReturnTo(c.Request.URL.EscapedPath())
-	default: // whoever got there is signed in
+	default: // a user who gets this far is signed in
 		action, link = "Back to the console", pathConsole
 	}
 	err := a.pages.Render(&page, a.language(c), a.applyBrand(c, ui.Message{
@@ -118,7 +120,7 @@ func writeErrorPage(a *server, c *gin.Context, r *httpError, requestID string) {
 		Tone:  tone, Heading: r.title, Text: r.translate(a.language(c)), Reference: requestID, Action: action, Link: link, Typed: form,
 	}))
 	if err != nil {
-		page.WriteString(template.HTMLEscapeString(r.title)) // the plainest page works when nothing else does
+		page.WriteString(template.HTMLEscapeString(r.title)) // fall back to the bare title
 	}
 	c.Writer.Header()["Content-Type"] = []string{"text/html; charset=utf-8"}
 	c.Writer.WriteHeader(r.status)

@@ -14,49 +14,50 @@ import (
 	"domicile/scim"
 )
 
-// route is one row of the page of all URLs.
+// route is an entry in the routing table.
 type route struct {
 	method  string
 	path    string
 	class   *routeClass
 	handler handler
-	doc     *openapi.Route // what the OpenAPI document says; of every /api/v1 route, nil elsewhere
+	doc     *openapi.Route // OpenAPI description; nil for routes outside /api/v1
 }
 
-// routeClass is what routes of one kind have in common.
+// routeClass holds the settings that a group of routes shares.
 type routeClass struct {
-	name     string        // in metrics
-	protocol *protocol     // how errors are said
-	maxBody  int64         // bytes
-	timeout  time.Duration // of the whole answer; 0: none
+	name     string        // metric label
+	protocol *protocol     // format of error responses
+	maxBody  int64         // maximum size of the request body, in bytes
+	timeout  time.Duration // timeout for the whole request; 0 means no timeout
 }
 
-// The classes. Their timeouts are above the 5 s that a write waits for a leader.
+// Route classes. Their timeouts are longer than the 5 seconds that a write waits for a leader.
 var (
 	classSCIM = &routeClass{name: "scim", protocol: protocolSCIM, maxBody: 1 << 20, timeout: 20 * time.Second}
-	// What a SCIM read waits for, its confirmation, has a bound of its own; it is spared the timer.
+	// A SCIM read waits only for the leader's confirmation, which has its own timeout, so this class avoids the cost of
+	// a timer.
 	classSCIMRead = &routeClass{name: "scim", protocol: protocolSCIM, maxBody: 1 << 20}
 	classAdmin    = &routeClass{name: "admin", protocol: protocolProblem, maxBody: 64 << 10, timeout: 20 * time.Second}
-	// What lists thousands of ids, or carries a document of its own.
+	// classAdminLarge is for requests that contain thousands of IDs or a whole document.
 	classAdminLarge = &routeClass{name: "admin", protocol: protocolProblem, maxBody: 1 << 20, timeout: 20 * time.Second}
 	classBackup     = &routeClass{name: "backup", protocol: protocolProblem, maxBody: 0}
 	classArchive    = &routeClass{name: "backup", protocol: protocolProblem, maxBody: 1 << 20}
 	classEvents     = &routeClass{name: "events", protocol: protocolProblem, maxBody: 0}
 	classAPI        = &routeClass{name: "api", protocol: protocolProblem, maxBody: 64 << 10, timeout: 10 * time.Second}
 	classSignIn     = &routeClass{name: "signin", protocol: protocolPage, maxBody: 64 << 10, timeout: 30 * time.Second}
-	// A form may hold all rules of an organization.
+	// A console form may contain all group mappings of an organization.
 	classConsole   = &routeClass{name: "console", protocol: protocolPage, maxBody: 1 << 20, timeout: 30 * time.Second}
-	classCSV       = &routeClass{name: "console", protocol: protocolPage, maxBody: 0} // as long as its reader takes
+	classCSV       = &routeClass{name: "console", protocol: protocolPage, maxBody: 0} // no timeout, because a download may be slow
 	classStatic    = &routeClass{name: "static", protocol: protocolPage, maxBody: 0, timeout: 10 * time.Second}
-	classUnmatched = &routeClass{name: "stranger", maxBody: 0, timeout: 10 * time.Second} // no route; the protocol follows the path
+	classUnmatched = &routeClass{name: "stranger", maxBody: 0, timeout: 10 * time.Second} // for requests that match no route; the protocol depends on the path
 )
 
-// routes is every URL of the product.
+// routes returns the complete routing table.
 func (a *server) routes() []route {
 	return slices.Concat(a.scimRoutes(), a.signInRoutes(), a.logoutRoutes(), a.localRoutes(), a.accountRoutes(), a.phoneRoutes(), a.consoleRoutes(), a.oauthRoutes(), a.appRoutes(), a.apiRoutes())
 }
 
-// scimRoutes are those of identity providers (RFC 7644 §3.2).
+// scimRoutes returns the SCIM endpoints (RFC 7644 §3.2).
 func (a *server) scimRoutes() []route {
 	d := &scimAPI{server: a, engine: a.SCIM, large: make(largeBodySemaphore, maxLargeRequests)}
 	users, groups := scim.Users, scim.Groups
@@ -88,14 +89,15 @@ func (a *server) scimRoutes() []route {
 		{http.MethodDelete, pathSCIM + "/Me", classSCIM, d.withoutBody(d.me), nil},
 
 		{http.MethodGet, pathSCIM + "/ServiceProviderConfig", classSCIM, d.discoveryHandler(d.config), nil},
-		{http.MethodGet, pathSCIM + "/ServiceProviderConfigs", classSCIM, d.discoveryHandler(d.config), nil}, // its name in SCIM 1.1
+		{http.MethodGet, pathSCIM + "/ServiceProviderConfigs", classSCIM, d.discoveryHandler(d.config), nil}, // the SCIM 1.1 name
 		{http.MethodGet, pathSCIM + "/ResourceTypes", classSCIM, d.discoveryHandler(d.resourceTypes), nil},
 		{http.MethodGet, pathSCIM + "/ResourceTypes/:id", classSCIM, d.discoveryHandler(d.resourceType), nil},
 		{http.MethodGet, pathSCIM + "/Schemas", classSCIM, d.discoveryHandler(d.schemas), nil},
 		{http.MethodGet, pathSCIM + "/Schemas/:id", classSCIM, d.discoveryHandler(d.schema), nil},
 	}
-	// Whatever is spelt in other letter cases, and what is not there at all. OPTIONS is not there: asked for it, this page
-	// says which methods are, where the router would count the methods of these patterns.
+	// Catch-all routes handle endpoints in a different letter case, and unknown endpoints. They include OPTIONS,
+	// although no endpoint supports it, so that the Allow header lists the methods of the real endpoint. The router
+	// would list those of the catch-all patterns.
 	all := d.canonical
 	for _, method := range []string{
 		http.MethodGet, http.MethodPost, http.MethodPut, http.MethodPatch, http.MethodDelete, http.MethodOptions,
@@ -107,7 +109,7 @@ func (a *server) scimRoutes() []route {
 	return all
 }
 
-// signInRoutes are those of people.
+// signInRoutes returns the routes for browsers: sign-in, the user's own sessions, links and static assets.
 func (a *server) signInRoutes() []route {
 	start := func(next handler) handler { return a.withThrottle(limit.Start, a.unlessMoved(next)) }
 	begin := func(next handler) handler { return start(a.requireLoginHost(next)) }
@@ -140,7 +142,7 @@ func (a *server) signInRoutes() []route {
 	}
 }
 
-// localRoutes are those of people without an identity provider.
+// localRoutes returns the routes for users who sign in without an identity provider.
 func (a *server) localRoutes() []route {
 	if a.Local == nil {
 		return nil

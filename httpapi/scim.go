@@ -20,36 +20,36 @@ import (
 	"domicile/scim"
 )
 
-// classSCIMGroups is classSCIM for groups. Its bodies have room for a hundred thousand members as the service itself lists them,
-// with type, display name and URL.
+// classSCIMGroups is like classSCIM, but its body limit is large enough for a group of 100,000 members, each with the
+// type, display name and URL that this service returns.
 var classSCIMGroups = &routeClass{name: "scim", protocol: protocolSCIM, maxBody: 32 << 20, timeout: 20 * time.Second}
 
 const (
-	pathSCIM  = scimRoot + "v2/:org" // what an administrator pastes into the identity provider, with the organization's id
+	pathSCIM  = scimRoot + "v2/:org" // base path that is configured in the identity provider; :org is the organization ID
 	mediaSCIM = "application/scim+json"
 	mediaJSON = "application/json"
 )
 
-// scimAPI is the HTTP side of the SCIM service: media types, bodies, headers and status codes. What a request
-// means is the engine's business.
+// scimAPI is the HTTP layer of the SCIM service. It handles media types, bodies, headers and status codes, and leaves
+// the meaning of a request to the engine.
 type scimAPI struct {
 	*server
 	engine    *scim.Engine
 	large     largeBodySemaphore
-	canonical []route // the routes as RFC 7644 spells them, for those that are called otherwise
+	canonical []route // routes as spelled in RFC 7644, for case-insensitive matching
 }
 
-// scimCall is one authenticated request, read as far as HTTP can.
+// scimCall is an authenticated SCIM request with its parsed query and its raw body.
 type scimCall struct {
 	actor scim.Actor
 	query scim.Query
-	body  []byte // nil where the operation reads none
+	body  []byte // nil if the operation has no body
 	gate  largeBodySemaphore
-	large bool // holds a slot of the gate
+	large bool // whether the call holds a slot in gate
 }
 
-// largeBodySemaphore lets few large bodies in at a time, so that some clients cannot take all memory: one of the largest costs half
-// a gigabyte until it is answered. It is a channel of slots.
+// largeBodySemaphore limits the number of large requests in progress, so that a few clients cannot exhaust memory. A
+// request of the maximum size uses about half a gigabyte until it completes.
 type largeBodySemaphore chan struct{}
 
 const (
@@ -58,7 +58,7 @@ const (
 	largeRetryAfter  = 5 * time.Second
 )
 
-// acquireSlot waits for a slot until the request ends.
+// acquireSlot waits until a slot for a large request is free or ctx is done.
 func (call *scimCall) acquireSlot(ctx context.Context) error {
 	select {
 	case call.gate <- struct{}{}:
@@ -69,20 +69,20 @@ func (call *scimCall) acquireSlot(ctx context.Context) error {
 	}
 }
 
-// releaseSlot gives the slot back, if there is one.
+// releaseSlot releases the call's slot, if it holds one.
 func (call *scimCall) releaseSlot() {
 	if call.large {
 		<-call.gate
 	}
 }
 
-// scimOperation is one operation of the engine for one request.
+// scimOperation runs an operation of the SCIM engine for a request.
 type scimOperation func(c *gin.Context, call *scimCall) (scim.Response, error)
 
-// withoutBody makes a handler of an operation: it authenticates first.
+// withoutBody returns a handler that authenticates the request and runs an operation that has no body.
 func (d *scimAPI) withoutBody(run scimOperation) handler { return d.newHandler(run, false) }
 
-// withBody makes a handler of an operation that reads a JSON body.
+// withBody returns a handler that authenticates the request, reads its JSON body, and runs the operation.
 func (d *scimAPI) withBody(run scimOperation) handler { return d.newHandler(run, true) }
 
 func (d *scimAPI) newHandler(run scimOperation, hasBody bool) handler {
@@ -122,7 +122,8 @@ func (d *scimAPI) authenticate(c *gin.Context) (scim.Actor, error) {
 	return actor, nil
 }
 
-// clientIP is from where a request came. Who believes no proxies is spared the parsing.
+// clientIP returns the client's IP address. If no proxies are trusted, it avoids the cost of parsing the forwarding
+// header.
 func (d *scimAPI) clientIP(c *gin.Context) string {
 	if len(d.TrustedProxies) > 0 {
 		return c.ClientIP()
@@ -146,11 +147,13 @@ func (call *scimCall) read(r *http.Request, hasBody bool) (err error) {
 	return call.readBody(r)
 }
 
-// scimDiscovery is one operation that anybody may ask for; the actor is zero for who sends no token.
+// scimDiscovery runs a discovery operation, which requires no authentication. If the request has no token, call.actor
+// is the zero value.
 type scimDiscovery func(c *gin.Context, org directory.OrganizationID, call *scimCall) (scim.Response, error)
 
-// discoveryHandler makes a handler of a discovery operation (RFC 7644 §4). Somebody who sends a token learns whether it is good, and what
-// its organization added; who sends none is served what is the same everywhere.
+// discoveryHandler returns a handler for a discovery operation (RFC 7644 §4). If the request has a token, the token is
+// verified and the response includes the organization's extensions. Without a token, the response is the same for all
+// organizations.
 func (d *scimAPI) discoveryHandler(run scimDiscovery) handler {
 	return func(c *gin.Context) error {
 		var call scimCall
@@ -254,8 +257,8 @@ func (d *scimAPI) schema(c *gin.Context, org directory.OrganizationID, call *sci
 	return d.engine.Schema(c.Request.Context(), org, call.actor, c.Param("id"), call.query)
 }
 
-// checkMediaType accepts what RFC 7644 §3.8 names, in any letter case, and a body without a type. A
-// charset has no effect on JSON (RFC 8259 §11), whose reader judges the bytes.
+// checkMediaType accepts the media types of RFC 7644 §3.8 in any letter case, and a missing Content-Type. It ignores
+// the charset parameter, which has no effect on JSON (RFC 8259 §11). The JSON parser validates the encoding.
 func checkMediaType(contentType string) error {
 	if contentType == "" {
 		return nil
@@ -267,9 +270,10 @@ func checkMediaType(contentType string) error {
 	return &scim.Error{Status: http.StatusUnsupportedMediaType, Detail: "send " + mediaSCIM}
 }
 
-// readBody reads a body, which the walk has bounded. What goes beyond largeBody waits at the gate.
+// readBody reads the request body, whose size the middleware has already limited. To read more than largeBody bytes, it
+// must first acquire a slot.
 func (call *scimCall) readBody(r *http.Request) error {
-	const grow = 64 << 10 // a length that is only claimed gets no more than this
+	const grow = 64 << 10 // maximum to allocate up front, because Content-Length is untrusted
 	var body bytes.Buffer
 	body.Grow(int(min(max(r.ContentLength, 0), grow)) + bytes.MinRead)
 	_, err := body.ReadFrom(io.LimitReader(r.Body, largeBody+1))
@@ -298,7 +302,7 @@ func parseConditions(c *gin.Context) scim.Conditions {
 	}
 }
 
-// scimResponseType is application/scim+json, but for clients that take nothing of the kind but application/json (RFC 7644 §3.8).
+// scimResponseType returns application/scim+json, unless the client accepts only application/json (RFC 7644 §3.8).
 func scimResponseType(r *http.Request) string {
 	accept := strings.ToLower(strings.Join(r.Header.Values("Accept"), ","))
 	if !strings.Contains(accept, mediaJSON) {
@@ -312,11 +316,11 @@ func scimResponseType(r *http.Request) string {
 	return mediaJSON
 }
 
-// write sends an answer and gives its buffer back.
+// write sends a response and releases its buffer.
 func (d *scimAPI) write(c *gin.Context, r *scim.Response) {
 	defer r.Release()
 	h := c.Writer.Header()
-	values := make([]string, 0, 5) // of all headers, in one piece
+	values := make([]string, 0, 5) // a single allocation for all header values
 	set := func(name, value string) {
 		values = append(values, value)
 		h[name] = values[len(values)-1 : len(values) : len(values)]
@@ -340,11 +344,11 @@ func (d *scimAPI) write(c *gin.Context, r *scim.Response) {
 	set("Content-Type", scimResponseType(c.Request))
 	set("Content-Length", strconv.Itoa(len(r.Body)))
 	c.Status(r.Status)
-	_, _ = c.Writer.Write(r.Body) // a lost client is nobody's error
+	_, _ = c.Writer.Write(r.Body) // fails only if the client disconnected
 }
 
-// routeIgnoringCase serves paths that differ from the routes in letter case only, and words the refusal of all others: 404 for an
-// endpoint that is not there, 405 with Allow for a method that it does not have.
+// routeIgnoringCase serves paths that differ from a SCIM route only in letter case. It responds with 404 for an unknown
+// endpoint, and with 405 and an Allow header for an unsupported method.
 func (d *scimAPI) routeIgnoringCase(c *gin.Context) error {
 	path := strings.Split(strings.TrimPrefix(c.Request.URL.Path, scimRoot), "/")
 	var allowed []string
@@ -370,7 +374,7 @@ func (d *scimAPI) routeIgnoringCase(c *gin.Context) error {
 		Detail: c.Request.Method + " is not possible here; possible are " + strings.Join(allowed, ", ")}
 }
 
-// matchesRoute compares the segments of a pattern with those of a path, without letter case.
+// matchesRoute reports whether the segments of a path match those of a route pattern, ignoring case.
 func matchesRoute(pattern, path []string) bool {
 	return slices.EqualFunc(pattern, path, func(want, have string) bool {
 		return strings.HasPrefix(want, ":") || strings.EqualFold(want, have)

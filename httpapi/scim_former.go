@@ -11,8 +11,9 @@ import (
 	"domicile/scim"
 )
 
-// legacySCIMPaths serves identity providers at the base path of the service that they had before an import: it leads their requests to the usual
-// routes. Such a path is no route itself, so it takes the place of none.
+// legacySCIMPaths lets identity providers keep using the SCIM base path of the service that their organization was
+// imported from. It rewrites such requests to the standard routes. Legacy paths are not registered as routes, so they
+// cannot replace one.
 type legacySCIMPaths struct {
 	next   http.Handler
 	engine *scim.Engine
@@ -20,11 +21,11 @@ type legacySCIMPaths struct {
 
 const (
 	standardSCIMPrefix = scimRoot + "v2/"
-	idLength           = 36 // of an organization's id
+	idLength           = 36 // length of an organization ID
 )
 
 func (f legacySCIMPaths) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	// Nearly every request of an identity provider is let through here without a look-up.
+	// Almost all SCIM requests have a standard path and one of our tokens, and need no lookup.
 	authorization, path := r.Header.Get("Authorization"), r.URL.Path
 	isStandard := len(path) > len(standardSCIMPrefix)+idLength && strings.HasPrefix(path, standardSCIMPrefix) && path[len(standardSCIMPrefix)+idLength] == '/'
 	if authorization != "" && (!isStandard || !strings.HasPrefix(authorization, "Bearer dom_")) {
@@ -35,15 +36,16 @@ func (f legacySCIMPaths) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	f.next.ServeHTTP(w, r)
 }
 
-// standardPath returns where a request belongs that asks for a SCIM endpoint below another base.
+// standardPath returns the standard path for a request to a SCIM endpoint under a legacy base path. It returns false if
+// the request should not be rewritten.
 func (f legacySCIMPaths) standardPath(r *http.Request, authorization string) (string, bool) {
 	path := cleanSlashes(r.URL.Path)
-	if strings.HasPrefix(path, apps.PathVerify+"/") { // The rest is the path of a proxy's request, and 200 would let that request in.
+	if strings.HasPrefix(path, apps.PathVerify+"/") { // The rest is the path of a proxied request, which a 200 response would authorize.
 		return "", false
 	}
 	segments := strings.Split(path, "/")
 	var unauthorizedPath string
-	for i := max(1, len(segments)-2); i < len(segments); i++ { // the endpoint, and maybe an id behind it
+	for i := max(1, len(segments)-2); i < len(segments); i++ { // the path ends with the endpoint and an optional ID
 		if !slices.ContainsFunc(scimEndpoints, func(endpoint string) bool { return strings.EqualFold(endpoint, segments[i]) }) {
 			continue
 		}
@@ -55,11 +57,12 @@ func (f legacySCIMPaths) standardPath(r *http.Request, authorization string) (st
 			return standardSCIMPrefix + string(org) + rest, true
 		}
 		if org, ok := strings.CutPrefix(base, standardSCIMPrefix); ok && !strings.Contains(org, "/") {
-			return "", false // the routes take it as it is
+			return "", false // already a standard path
 		}
 		unauthorizedPath = standardSCIMPrefix + "-" + rest
 	}
-	// A token that is not accepted gets SCIM's 401, or its 503. To a provider 404 would mean that the user is gone.
+	// Route a rejected token to the SCIM handler, which responds with 401 or 503. An identity provider would take a 404
+	// to mean that the user was deleted.
 	return unauthorizedPath, unauthorizedPath != ""
 }
 

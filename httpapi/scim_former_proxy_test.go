@@ -12,7 +12,8 @@ import (
 	"domicile/oidc/apps"
 )
 
-// A proxy appends the path of its request to that of its check. Taken for SCIM, the check would answer 200 to a SCIM token.
+// A reverse proxy appends the path of the original request to the path of its forward-auth check. If the result were
+// routed to SCIM, the check would return 200 for a SCIM token.
 func TestLegacySCIMPaths_doNotCaptureForwardAuth(t *testing.T) {
 	o := newAdminEnv(t)
 	id, token := directory.OrganizationID(path.Base(o.createOrganization("acme"))), strings.Repeat("a", 40)

@@ -12,7 +12,7 @@ import (
 	"domicile/scim/oauth"
 )
 
-// None of the service's own routes can be taken for a SCIM endpoint below the base path of an import.
+// None of the service's own routes may be mistaken for a SCIM endpoint under an imported base path.
 func TestLegacySCIMPaths_doNotShadowRoutes(t *testing.T) {
 	srv := &server{Deps: Deps{Phone: new(phone.Service), Apps: new(apps.Service), Local: new(local.Service), OAuth: new(oauth.Service)}}
 	for _, r := range srv.routes() {

@@ -16,18 +16,19 @@ import (
 	"domicile/scim/scimtest"
 )
 
-// hostileRequest is one request that nobody means well with, and the status codes that may answer it.
+// hostileRequest is a malicious SCIM request and the status codes that are acceptable in response.
 type hostileRequest struct {
 	method, path, body string
 	headers            map[string]string
 	want               []int
 }
 
-// maxAllocBytes is how much memory one refused request may use in all: a JSON value costs many times its text.
+// maxAllocBytes limits the total memory that one rejected request may allocate. A decoded JSON value is many times
+// larger than its text.
 const maxAllocBytes = 1 << 30
 
-// wantRejected sends a request and checks that it is refused as SCIM says: with one of the statuses, an error body that names it,
-// a detail, a scimType for every 400, quickly, and within bounds.
+// wantRejected sends a request and checks that it is rejected quickly and within the memory limit. The response must
+// have one of the expected status codes and a SCIM error body with that status, a detail and, for 400, a scimType.
 func (w *scimEnv) wantRejected(t *testing.T, h hostileRequest) {
 	t.Helper()
 	defer scimtest.LimitCPUTime(t, h.method+" "+h.path)()
@@ -78,7 +79,8 @@ func (w *scimEnv) wantRejected(t *testing.T, h hostileRequest) {
 	}
 }
 
-// newPopulatedSCIMEnv is a world with a user and a group, and the list of both that an attack must leave as it was.
+// newPopulatedSCIMEnv returns a SCIM test environment with one user and one group, and the paths of both. The state
+// function lists all users and groups, so that a test can check that nothing has changed.
 func newPopulatedSCIMEnv(t *testing.T) (w *scimEnv, user, group string, state func() string) {
 	t.Helper()
 	w = newSCIMEnv(t)
@@ -104,7 +106,7 @@ func newPopulatedSCIMEnv(t *testing.T) (w *scimEnv, user, group string, state fu
 	}
 }
 
-// TestSCIMHostile_rejectsBodies sends every hostile body to every address that reads one.
+// Every malicious JSON body is sent to every endpoint that reads a body.
 func TestSCIMHostile_rejectsBodies(t *testing.T) {
 	w, user, group, state := newPopulatedSCIMEnv(t)
 	before := state()
@@ -115,7 +117,7 @@ func TestSCIMHostile_rejectsBodies(t *testing.T) {
 				w.wantRejected(t, hostileRequest{method, path, in.Text, map[string]string{"Content-Type": "application/scim+json"}, []int{400}})
 			}
 			r := w.send(t, "POST", "/Users/.search", in.Text, nil)
-			if r.StatusCode >= 500 { // an object with unknown members is a question that asks nothing
+			if r.StatusCode >= 500 { // an object with only unknown fields is a valid, empty search
 				t.Errorf("search: %s", r.Status)
 			}
 		})
@@ -125,7 +127,7 @@ func TestSCIMHostile_rejectsBodies(t *testing.T) {
 	}
 }
 
-// TestSCIMHostile_rejectsFiltersPathsAndParameters sends every hostile filter, path and parameter.
+// Every malicious filter, PATCH path and query parameter must be rejected without changing anything.
 func TestSCIMHostile_rejectsFiltersPathsAndParameters(t *testing.T) {
 	w, user, _, state := newPopulatedSCIMEnv(t)
 	before := state()
@@ -180,7 +182,7 @@ func TestSCIMHostile_rejectsFiltersPathsAndParameters(t *testing.T) {
 	}
 }
 
-// TestSCIMHostile_rejectsInvalidHTTPRequests are requests that are wrong before their content is looked at.
+// These requests are invalid because of their credentials, path, method, headers or size.
 func TestSCIMHostile_rejectsInvalidHTTPRequests(t *testing.T) {
 	w, user, group, state := newPopulatedSCIMEnv(t)
 	before := state()

@@ -19,7 +19,7 @@ import (
 	"domicile/scim/scimtest"
 )
 
-// scimEnv is a world as an identity provider sees it that provisions.
+// scimEnv is a test region with an organization and a SCIM token, for making requests as an identity provider would.
 type scimEnv struct {
 	*testEnv
 	org   directory.OrganizationID
@@ -33,7 +33,7 @@ func newSCIMEnv(t testing.TB) *scimEnv {
 	return w
 }
 
-// createOrganization makes an organization and a token of it.
+// createOrganization creates an organization and returns its ID and a SCIM token.
 func (w *scimEnv) createOrganization(profile directory.Profile) (directory.OrganizationID, string) {
 	w.t.Helper()
 	org := directory.OrganizationID(seal.NewID())
@@ -43,7 +43,7 @@ func (w *scimEnv) createOrganization(profile directory.Profile) (directory.Organ
 	return org, w.createSCIMToken(org)
 }
 
-// createSCIMToken gives an organization a SCIM token.
+// createSCIMToken creates a SCIM token for the organization and returns it.
 func (w *testEnv) createSCIMToken(org directory.OrganizationID) string {
 	w.t.Helper()
 	secret, hash := seal.MintToken("dom_" + testIdentity.Region + "_")
@@ -57,7 +57,7 @@ func (w *scimEnv) baseURL(org directory.OrganizationID) string {
 	return w.server.URL + "/scim/v2/" + string(org)
 }
 
-// TestSCIMConversations replays what identity providers say, over real HTTP.
+// TestSCIMConversations replays the request sequences of identity providers over real HTTP.
 func TestSCIMConversations(t *testing.T) {
 	w := newSCIMEnv(t)
 	conversations, err := scimtest.Conversations()
@@ -83,7 +83,7 @@ func TestSCIMConversations(t *testing.T) {
 	t.Log("\n" + table.String())
 }
 
-// TestSCIMConversations_strict replays them without quirks: the RFC's own must hold there too.
+// The conversations must also pass with the strict profile, except for those that depend on a quirk.
 func TestSCIMConversations_strict(t *testing.T) {
 	w := newSCIMEnv(t)
 	conversations, err := scimtest.Conversations()
@@ -105,7 +105,8 @@ func TestSCIMConversations_strict(t *testing.T) {
 	}
 }
 
-// TestSCIMHTTP_routesAndValidatesRequests is what HTTP itself decides for identity providers.
+// The test covers the SCIM behavior that the HTTP layer implements, such as routing, media types, size limits and
+// response headers.
 func TestSCIMHTTP_routesAndValidatesRequests(t *testing.T) {
 	w := newSCIMEnv(t)
 	const user = `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"%s"}`
@@ -120,7 +121,7 @@ func TestSCIMHTTP_routesAndValidatesRequests(t *testing.T) {
 		method, path, body string
 		headers            map[string]string
 		status             int
-		want               map[string]string // response headers, in part
+		want               map[string]string // expected prefixes of response headers
 	}{
 		"GET": {"GET", id, "", nil, 200, map[string]string{
 			"Content-Location": location, "Etag": `W/"`, "X-Content-Type-Options": "nosniff", "Content-Type": "application/scim+json"}},
@@ -201,7 +202,7 @@ func TestSCIMHTTP_routesAndValidatesRequests(t *testing.T) {
 	}
 }
 
-// The sync log knows a request by what HTTP knows of it, and tells what HTTP itself refused.
+// The sync log records the request ID and user agent of a request. It includes requests that the HTTP layer rejects.
 func TestSCIMHTTP_recordsRequestsInSyncLog(t *testing.T) {
 	w := newSCIMEnv(t)
 	agent := map[string]string{"User-Agent": "Okta SCIM Client 1.0.0 (Linux)"}
@@ -235,7 +236,7 @@ func TestSCIMHTTP_recordsRequestsInSyncLog(t *testing.T) {
 	}
 }
 
-// send makes one request below the organization's base URL. An empty header is left out.
+// send sends a request to a path under the organization's SCIM base URL. Headers with an empty value are omitted.
 func (w *scimEnv) send(t testing.TB, method, path, body string, headers map[string]string) *http.Response {
 	t.Helper()
 	r := w.newRequest(method, w.baseURL(w.org)+path, body, "Authorization", "Bearer "+w.token)
@@ -257,7 +258,7 @@ func (w *scimEnv) send(t testing.TB, method, path, body string, headers map[stri
 	return response
 }
 
-// BenchmarkSCIMGet is a get by id without the sockets, of somebody in two groups.
+// BenchmarkSCIMGet measures a GET by ID of a user who is in two groups, without network I/O.
 func BenchmarkSCIMGet(b *testing.B) {
 	w := newSCIMEnv(b)
 	_, id, _ := strings.Cut(w.send(b, "POST", "/Users", `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"u"}`, nil).Header.Get("Location"), "/Users/")

@@ -29,30 +29,31 @@ import (
 	"domicile/scim/oauth"
 )
 
-// Deps is what the HTTP layer needs: the services, and what it does around them. Zero values are stated where they are allowed.
+// Deps holds the services and settings that the HTTP layer depends on. Optional fields document their zero value.
 type Deps struct {
 	SCIM    *scim.Engine
 	SignIn  *oidc.Service
 	Console *admin.Service
-	OAuth   *oauth.Service // nil: identity providers use bearer tokens only
-	Apps    *apps.Service  // nil: no application asks who is signed in
-	Local   *local.Service // nil: nobody signs in without an identity provider
-	Phone   *phone.Service // nil: nobody sets a telephone number
-	Limiter *limit.Limiter // of SCIM requests; nil: no limits
+	OAuth   *oauth.Service // nil if identity providers use only bearer tokens
+	Apps    *apps.Service  // nil disables the endpoints for applications
+	Local   *local.Service // nil disables sign-in without an identity provider
+	Phone   *phone.Service // nil disables changes to phone numbers
+	Limiter *limit.Limiter // nil disables rate limiting
 
-	Region            directory.Region   // this one
-	Regions           []directory.Region // all that the sign-in page offers
-	OperatorTokenHash func() [32]byte    // SHA-256 of the token of /api/v1 as it is at the time; nil or zero refuses everybody
-	Brand             func() *ui.Brand   // as it is at the time; nil: Domicile
-	TrustedProxies    []netip.Prefix     // who may say which client a request comes from; none by default
-	ClientHeader      string             // where they say it; empty: X-Forwarded-For
+	Region            directory.Region   // the region of this node
+	Regions           []directory.Region // the regions that the sign-in page offers
+	OperatorTokenHash func() [32]byte    // returns the SHA-256 hash of the current operator token; if nil or zero, no operator token is valid
+	Brand             func() *ui.Brand   // returns the region's current brand; nil means the Domicile brand
+	TrustedProxies    []netip.Prefix     // proxies that are trusted to report the client's address; none by default
+	ClientHeader      string             // header with the client's address; defaults to X-Forwarded-For
 	Dev               bool
 
-	// TrustForwardedTraces says that the trusted proxies never pass on a client's traceparent header.
+	// TrustForwardedTraces indicates that the trusted proxies never forward a client's traceparent header.
 	TrustForwardedTraces bool
 
-	// Ready is asked at each request whether this node should get more of them; it must not block. While it answers an
-	// error, requests are still served, but connections are closed so that clients go elsewhere. nil: always ready.
+	// Ready is called for each request to check whether this node should keep receiving traffic. It must not block.
+	// While it returns an error, requests are still served, but connections are closed so that clients move to other
+	// nodes. If Ready is nil, the node is always ready.
 	Ready func() error
 
 	Logger  *slog.Logger
@@ -62,21 +63,22 @@ type Deps struct {
 	Now     func() time.Time
 }
 
-// api carries what handlers need.
+// server holds the state that all handlers share.
 type server struct {
 	Deps
 	events  *telemetry.EventLog
 	pages   *ui.Pages
 	brands  brand.Finder
 	tracer  trace.Tracer
-	secure  bool                   // browsers reach us over https
-	openAPI func() ([]byte, error) // written when somebody asks for it first
+	secure  bool                   // whether the region's public URL uses HTTPS
+	openAPI func() ([]byte, error) // returns the OpenAPI document, which is generated on first use
 }
 
-// handler answers one request, or returns why it does not: a *refusal, a *directory.Error, or a fault of ours.
+// handler serves a request. If it fails, it returns an *httpError, a *directory.Error, or any other error, which is
+// treated as internal.
 type handler func(c *gin.Context) error
 
-// New builds the handler of the public listener.
+// New returns the handler for the public listener.
 func New(deps Deps) (http.Handler, error) {
 	switch {
 	case deps.SCIM == nil || deps.SignIn == nil || deps.Console == nil:
@@ -113,8 +115,8 @@ func (a *server) newRouter() (*gin.Engine, error) {
 	engine := gin.New()
 	engine.RedirectTrailingSlash = false
 	engine.HandleMethodNotAllowed = true
-	engine.UseRawPath = true                          // an escaped slash in an id is part of the id, not a way to another route
-	engine.RemoteIPHeaders = []string{a.ClientHeader} // a client could send any other
+	engine.UseRawPath = true                          // an escaped slash in an ID is not a path separator
+	engine.RemoteIPHeaders = []string{a.ClientHeader} // clients could forge any other header
 	if err := engine.SetTrustedProxies(collections.Map(a.TrustedProxies, netip.Prefix.String)); err != nil {
 		return nil, fmt.Errorf("trusted proxies: %w", err)
 	}
@@ -122,7 +124,7 @@ func (a *server) newRouter() (*gin.Engine, error) {
 	a.openAPI = sync.OnceValues(func() ([]byte, error) { return buildOpenAPI(routes, a.Region) })
 	for _, r := range routes {
 		engine.Handle(r.method, r.path, a.newRouteHandler(r))
-		if r.method == http.MethodGet { // RFC 9110 §9.1: a resource that answers GET answers HEAD
+		if r.method == http.MethodGet { // a resource that supports GET must also support HEAD (RFC 9110 §9.1)
 			r.method = http.MethodHead
 			engine.Handle(r.method, r.path, a.newRouteHandler(r))
 		}
@@ -131,8 +133,9 @@ func (a *server) newRouter() (*gin.Engine, error) {
 	return engine, nil
 }
 
-// requestNormalizer mends what IdPs make of a base URL that was pasted with a slash at its end: SCIM paths lose doubled and trailing
-// slashes before they are routed. And what proxies say of a client's address is written in one way.
+// requestNormalizer cleans up requests before routing. It removes duplicate and trailing slashes from SCIM paths, which
+// IdPs send if the base URL was configured with a trailing slash. It also normalizes the header in which proxies report
+// the client's address.
 type requestNormalizer struct {
 	next         http.Handler
 	clientHeader string
@@ -156,19 +159,20 @@ func cleanSlashes(path string) string {
 	return strings.TrimSuffix(path, "/")
 }
 
-// Bounds of the public server. Classes of routes have their own for what they do.
+// Timeouts of the public server. Each route class also has its own timeout for the handler.
 const (
-	// readHeaderTimeout is for a TLS handshake, and for the headers of a request: on a bad line the same packet is lost thrice, and
-	// sent again after 1, 3 and 7 seconds.
+	// readHeaderTimeout limits the TLS handshake and the reading of request headers. It allows for a poor connection on
+	// which the same packet is lost three times, and is retransmitted after 1, 3 and 7 seconds.
 	readHeaderTimeout = 15 * time.Second
 	readTimeout       = 30 * time.Second
 	writeTimeout      = time.Minute
-	// idleTimeout is longer than balancers and identity providers keep a connection that nobody uses: most for one or two minutes,
-	// Google Cloud for ten. Of one that we end first they may lose a request.
+	// idleTimeout is longer than the idle timeouts of load balancers and identity providers, which are typically one or
+	// two minutes, and ten minutes on Google Cloud. If we closed an idle connection first, the client could lose a
+	// request.
 	idleTimeout = 11 * time.Minute
 )
 
-// NewServer wraps the handler in a server whose bounds fit the route classes: slow clients lose their connection.
+// NewServer returns an HTTP server for h, with timeouts that suit the route classes. It disconnects slow clients.
 func NewServer(h http.Handler, logger *slog.Logger) *http.Server {
 	return &http.Server{
 		Handler:           h,
@@ -177,6 +181,6 @@ func NewServer(h http.Handler, logger *slog.Logger) *http.Server {
 		WriteTimeout:      writeTimeout,
 		IdleTimeout:       idleTimeout,
 		MaxHeaderBytes:    32 << 10,
-		ErrorLog:          slog.NewLogLogger(logger.Handler(), slog.LevelDebug), // failed handshakes
+		ErrorLog:          slog.NewLogLogger(logger.Handler(), slog.LevelDebug), // logs failed TLS handshakes
 	}
 }

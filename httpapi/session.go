@@ -13,7 +13,8 @@ import (
 	"domicile/oidc"
 )
 
-// currentUser finds the person behind the request's session cookie; errors as of oidc.Service.Resolve.
+// currentUser returns the user that the request's session cookie belongs to. It returns a KindUnauthenticated error if
+// the session is invalid, and a KindUnavailable error if this node cannot check it.
 func (a *server) currentUser(c *gin.Context) (oidc.Principal, error) {
 	principal, err := a.SignIn.Resolve(c.Request.Context(), a.sessionToken(c.Request))
 	if err == nil {
@@ -31,13 +32,14 @@ func (a *server) sessionToken(r *http.Request) string {
 	return cookie.Value
 }
 
-// getSession answers GET /api/v1/session: 401 when nobody is signed in, 503 when this node cannot know.
+// getSession handles GET /api/v1/session. It responds with 401 if no user is signed in, and with 503 if this node
+// cannot check the session.
 func (a *server) getSession(c *gin.Context) error {
 	principal, err := a.currentUser(c)
 	if err != nil {
 		return err
 	}
-	if principal.Organization.Suspended { // its owners are signed in to the console, and to nothing that asks here
+	if principal.Organization.Suspended { // owners can still use the console, but not the applications that call this endpoint
 		return directory.Errorf(directory.KindUnauthenticated, "", "the organization is suspended")
 	}
 	name, email := displayIdentity(principal)
@@ -50,7 +52,7 @@ func (a *server) getSession(c *gin.Context) error {
 	})
 }
 
-// getHome answers GET /: who is signed in, where.
+// getHome handles GET /, which shows the signed-in user and their organization.
 func (a *server) getHome(c *gin.Context) error {
 	principal, err := a.currentUser(c)
 	switch directory.KindOf(err) {
@@ -60,7 +62,7 @@ func (a *server) getHome(c *gin.Context) error {
 	default:
 		return a.renderUnavailable(c, true)
 	}
-	if principal.Kind == directory.SessionBreakGlass { // who has something to mend
+	if principal.Kind == directory.SessionBreakGlass { // break-glass sessions are for repairs in the console
 		return a.openConsole(c)
 	}
 	page := ui.Home{Frame: a.frame("Signed in"), Organization: principal.Organization.Name, Suspended: principal.Organization.Suspended, Expires: principal.Session.Expires.UTC()}
@@ -83,7 +85,8 @@ func (a *server) getHome(c *gin.Context) error {
 	return a.render(c, http.StatusOK, page)
 }
 
-// displayIdentity returns name and address of the person who signed in. With a break-glass session that is not the root user, for whom it acts.
+// displayIdentity returns the name and email address of the user who signed in. For a break-glass session, these
+// identify the holder of the break-glass address, not the root user that the session acts as.
 func displayIdentity(principal oidc.Principal) (name, email string) {
 	switch {
 	case principal.Kind != directory.SessionBreakGlass:
@@ -94,7 +97,7 @@ func displayIdentity(principal oidc.Principal) (name, email string) {
 	return principal.Session.Email, principal.Session.Email
 }
 
-// displayName is what to call a person.
+// displayName returns the user's display name, or the user name if there is none.
 func displayName(user *directory.User) string {
 	if user.DisplayName != "" {
 		return user.DisplayName

@@ -11,12 +11,13 @@ import (
 	"domicile/oidc"
 )
 
-// selfServiceRoute makes a route of an operation for the person who is signed in, or for everybody.
+// selfServiceRoute returns the route for an operation that requires no permission, because it is public or affects only
+// the signed-in user.
 func selfServiceRoute(operation api.Spec, run handler) route {
 	return route{operation.Method, operation.Path, classAPI, run, openapi.NewRoute(operation)}
 }
 
-// listOwnSessions answers GET /api/v1/session/sessions.
+// listOwnSessions handles GET /api/v1/session/sessions.
 func (a *server) listOwnSessions(c *gin.Context) error {
 	principal, err := a.currentUser(c)
 	if err != nil {
@@ -37,7 +38,7 @@ func (a *server) listOwnSessions(c *gin.Context) error {
 	return openapi.Respond(c, http.StatusOK, resp)
 }
 
-// endOwnSession answers DELETE /api/v1/session/sessions/:session.
+// endOwnSession handles DELETE /api/v1/session/sessions/:session.
 func (a *server) endOwnSession(c *gin.Context) error {
 	principal, err := a.currentUserForWrite(c)
 	if err != nil {
@@ -56,7 +57,8 @@ func (a *server) endOwnSession(c *gin.Context) error {
 	return openapi.RespondNoContent(c)
 }
 
-// endOtherSessions answers DELETE /api/v1/session/sessions: all but the present one.
+// endOtherSessions handles DELETE /api/v1/session/sessions, which ends all of the user's sessions except the current
+// one.
 func (a *server) endOtherSessions(c *gin.Context) error {
 	principal, err := a.currentUserForWrite(c)
 	if err != nil {
@@ -69,7 +71,7 @@ func (a *server) endOtherSessions(c *gin.Context) error {
 	return openapi.Respond(c, http.StatusOK, api.EndedSessions{Ended: ended})
 }
 
-// currentUserForWrite is who, for a request that changes something: another site must not be able to send it.
+// currentUserForWrite is like currentUser, but also rejects cross-origin requests.
 func (a *server) currentUserForWrite(c *gin.Context) (oidc.Principal, error) {
 	if !a.isSameOrigin(c.Request) {
 		return oidc.Principal{}, directory.Errorf(directory.KindForbidden, "", "the request did not come from one of our own pages")

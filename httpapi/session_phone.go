@@ -13,11 +13,11 @@ import (
 	"domicile/oidc"
 )
 
-const phoneCookie = "domicile_phone" // the challenge of a code that was sent to a telephone
+const phoneCookie = "domicile_phone" // holds the challenge for a code that was sent to a phone
 
 var bodyPhoneChoice, bodyPhoneConfirmation = openapi.RequestSchema[api.PhoneChoice](), openapi.RequestSchema[api.PhoneConfirmation]()
 
-// phoneRoutes are those of the signed-in person's telephone number.
+// phoneRoutes returns the routes for managing the signed-in user's phone number.
 func (a *server) phoneRoutes() []route {
 	if a.Phone == nil {
 		return nil
@@ -32,7 +32,8 @@ func (a *server) phoneRoutes() []route {
 	}
 }
 
-// newPhoneCall says whose telephone number a request is about: that of the person who signed in, never of somebody for whom they act.
+// newPhoneCall returns the call for an operation on the signed-in user's own phone number. It rejects break-glass
+// sessions, because they act on behalf of another user. A non-nil err is returned as is.
 func newPhoneCall(principal oidc.Principal, err error) (api.Call, error) {
 	if err == nil && principal.Kind == directory.SessionBreakGlass {
 		err = directory.Errorf(directory.KindForbidden, "", "a break-glass session is for the settings of connections only")

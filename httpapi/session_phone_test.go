@@ -15,7 +15,7 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// fakePhoneSender keep what the nodes send to them.
+// fakePhoneSender records the messages that the nodes send to phone numbers.
 type fakePhoneSender struct {
 	mu       sync.Mutex
 	messages []phone.Message
@@ -35,7 +35,7 @@ const (
 	chosenPhone = "+442079460958"
 )
 
-// newPhoneEnv is a shop whose buyer has a telephone number from the identity provider.
+// newPhoneEnv returns an application test environment whose user has a phone number from the identity provider.
 func newPhoneEnv(t *testing.T, policy directory.PhonePolicy) *appEnv {
 	t.Helper()
 	s := newAppEnv(t, false)
@@ -51,14 +51,15 @@ func (s *appEnv) setPhonePolicy(policy directory.PhonePolicy) {
 	s.updateOrg(func(f *command.OrganizationFields) { f.Phone, f.BreakGlass = policy, []string{breakGlassEmail} })
 }
 
-// phoneRequest sends a request of the person's own page, to the next node each time.
+// phoneRequest sends a request to the phone API of the browser's session. Successive calls alternate between the nodes.
 func (s *appEnv) phoneRequest(b *oidctest.Browser, method, subpath, body string, header ...string) reply {
 	s.testEnv.t.Helper()
 	s.activeNode.Store((s.activeNode.Load() + 1) % 2)
 	return s.doJSON(b, method, pathPhone+subpath, body, header...)
 }
 
-// phoneClaims returns what an application and a proxy are told of the person's telephone number; they have to agree.
+// phoneClaims returns the user's phone number as an application receives it, and checks that a reverse proxy receives
+// the same.
 func (s *appEnv) phoneClaims(b *oidctest.Browser) (number string, verified bool) {
 	s.testEnv.t.Helper()
 	access, _ := s.redeemCode(s.obtainCode(b, "scope", "openid phone"))
@@ -78,8 +79,8 @@ func (s *appEnv) phoneClaims(b *oidctest.Browser) (number string, verified bool)
 	return claims.Number, claims.Verified
 }
 
-// TestPhone_usesChosenNumberAfterConfirmation: the number that somebody chose reaches applications once it is confirmed, and the provider's comes back after it. Neither
-// numbers nor codes are in the logs.
+// Applications receive a phone number that the user has chosen only after it is confirmed. When the user deletes it,
+// they receive the identity provider's number again. Neither numbers nor codes appear in the logs.
 func TestPhone_usesChosenNumberAfterConfirmation(t *testing.T) {
 	s := newPhoneEnv(t, directory.PhonePolicy{MayChange: true, MustConfirm: true})
 	b := s.newSignedInBrowser(appUserEmail)
@@ -166,7 +167,7 @@ func TestPhone_rejectsInvalidRequests(t *testing.T) {
 	}
 }
 
-// A break-glass session acts for the root user, whose telephone number is none of its business.
+// A break-glass session acts on behalf of the root user, but must not read or change that user's phone number.
 func TestPhone_rejectsBreakGlassSession(t *testing.T) {
 	s := newPhoneEnv(t, directory.PhonePolicy{})
 	b := s.newBreakGlassBrowser(breakGlassEmail)

@@ -25,14 +25,14 @@ const (
 	pathLogout         = "/logout"
 	pathCallback       = "/signin-oidc"
 	regionCookie       = "domicile_region"
-	fieldSwitchAccount = "another" // account than the one that the provider chose
+	fieldSwitchAccount = "another" // requests a different account than the one that the identity provider selected
 	fieldRegion        = "region"
 	maxInputLength     = 500
 	regionMaxAge       = 365 * 24 * time.Hour
 )
 
-// login answers GET /login: in which region, and who. Identity providers are given this address too, to begin a sign-in at:
-// then it names an issuer.
+// login handles GET /login, which asks for the region and the email address. Identity providers also use this URL to
+// initiate a sign-in, in which case the query contains the issuer.
 func (a *server) login(c *gin.Context) error {
 	if c.Request.URL.Query().Has(fieldIssuer) {
 		return a.initiateSignIn(c)
@@ -47,12 +47,12 @@ func (a *server) login(c *gin.Context) error {
 	return a.render(c, http.StatusOK, a.newLoginPage(c, notice))
 }
 
-// newLoginPage asks for an address; the notice is one of our own sentences.
+// newLoginPage returns the page that asks for an email address. notice must be one of our own texts, never user input.
 func (a *server) newLoginPage(c *gin.Context, notice string) ui.Login {
 	return a.newLoginPageWithReturn(c, notice, c.Request.FormValue("return_to"))
 }
 
-// newLoginPageWithReturn is newLoginPage for a sign-in that leads to returnTo.
+// newLoginPageWithReturn is like newLoginPage, but takes the path to return to as an argument.
 func (a *server) newLoginPageWithReturn(c *gin.Context, notice, returnTo string) ui.Login {
 	page := ui.Login{
 		Frame: a.frame("Sign in"), Regions: a.regionLinks(c, "", returnTo), Remembered: a.isRegionRemembered(c), Notice: notice,
@@ -63,14 +63,14 @@ func (a *server) newLoginPageWithReturn(c *gin.Context, notice, returnTo string)
 	if hint := c.Query(fieldHint); directory.EmailDomain(normalizeEmail(hint)) != "" {
 		page.Email = directory.Truncate(hint, maxInputLength)
 	}
-	if email := c.Request.PostForm.Get("email"); email != "" { // to be mended, not typed again
+	if email := c.Request.PostForm.Get("email"); email != "" { // keep the input so that the user can correct it
 		page.Email = directory.Truncate(email, maxInputLength)
 	}
 	page.Local, page.Back, page.Self = a.localSignInURL("", page.ReturnTo), abandonURL(page.ReturnTo), withReturnTo(pathLogin, page.ReturnTo)
 	return page
 }
 
-// loginOrganization answers GET /login/:slug: an organization's own link, where nobody has to type an address.
+// loginOrganization handles GET /login/:slug, an organization's own sign-in page, which needs no email address.
 func (a *server) loginOrganization(c *gin.Context) error {
 	slug := c.Param("slug")
 	organization, ok, err := a.SignIn.Organization(c.Request.Context(), slug)
@@ -88,8 +88,9 @@ func (a *server) loginOrganization(c *gin.Context) error {
 	return a.render(c, http.StatusOK, page)
 }
 
-// regionLinks lists the regions. Each other region leads to the application that waits at returnTo, or else to the same page over
-// there. Nothing that was asked for here goes with it.
+// regionLinks returns a link for each region. If an application's request is pending at returnTo, the link restarts the
+// sign-in through that application. Otherwise it points to the same page in that region. The links contain no data from
+// the current request.
 func (a *server) regionLinks(c *gin.Context, path, returnTo string) []ui.Region {
 	links := make([]ui.Region, 0, len(a.Regions))
 	for _, region := range a.Regions {
@@ -99,13 +100,14 @@ func (a *server) regionLinks(c *gin.Context, path, returnTo string) []ui.Region 
 	return links
 }
 
-// isRegionRemembered reports whether this browser signed in here before. The cookie holds the region's id and nothing else.
+// isRegionRemembered reports whether this browser has signed in to this region before. The cookie contains only the
+// region ID.
 func (a *server) isRegionRemembered(c *gin.Context) bool {
 	cookie, err := c.Request.Cookie(a.cookieName(regionCookie))
 	return err == nil && cookie.Value == a.Region.ID
 }
 
-// startSignIn answers POST /login/start: on to the identity provider.
+// startSignIn handles POST /login/start, which redirects to the identity provider.
 func (a *server) startSignIn(c *gin.Context) error {
 	if !a.isSameOrigin(c.Request) {
 		return a.rejectCrossOriginForm(c)
@@ -131,8 +133,9 @@ func (a *server) startSignIn(c *gin.Context) error {
 	return a.beginSignIn(c, request)
 }
 
-// switchRegion sends the browser to another region: by way of the application that waits at returnTo, or else to the sign-in page, with
-// the address that was typed here, which the person would type there next.
+// switchRegion redirects the browser to another region. If an application's request is pending at returnTo, the sign-in
+// restarts through that application. Otherwise the browser goes to the region's sign-in page with the email address
+// filled in, since the user would enter it there anyway.
 func (a *server) switchRegion(c *gin.Context, id, input, returnTo string) error {
 	for _, region := range a.Regions {
 		if region.ID != id {
@@ -150,7 +153,8 @@ func (a *server) switchRegion(c *gin.Context, id, input, returnTo string) error 
 	return redirect(c, pathLogin)
 }
 
-// isAlreadySignedIn reports whether the person who wants to sign in is signed in: in another tab, since this one showed its form.
+// isAlreadySignedIn reports whether the user named in request already has a session in this browser. This happens if
+// the user signed in from another tab after the form was loaded.
 func (a *server) isAlreadySignedIn(c *gin.Context, request oidc.StartRequest) bool {
 	principal, err := a.currentUser(c)
 	if err != nil {
@@ -161,7 +165,7 @@ func (a *server) isAlreadySignedIn(c *gin.Context, request oidc.StartRequest) bo
 		email != "" && (email == principal.User.Email() || email == directory.Fold(principal.User.UserName))
 }
 
-// beginSignIn sends the browser to the identity provider, or says why not.
+// beginSignIn redirects the browser to the identity provider, or renders an error page.
 func (a *server) beginSignIn(c *gin.Context, request oidc.StartRequest) error {
 	if err := a.redirectToProvider(c, request); err != nil {
 		return a.renderSignInRefusal(c, err, request)
@@ -169,7 +173,8 @@ func (a *server) beginSignIn(c *gin.Context, request oidc.StartRequest) error {
 	return nil
 }
 
-// redirectToProvider sends the browser to the identity provider; with an error it has answered nothing.
+// redirectToProvider redirects the browser to the identity provider. If it returns an error, it has not written a
+// response.
 func (a *server) redirectToProvider(c *gin.Context, request oidc.StartRequest) error {
 	target := a.shortenReturnURL(c, request.ReturnTo)
 	_, demand := a.pendingApplication(c, request.ReturnTo)
@@ -194,20 +199,20 @@ func (a *server) redirectToProvider(c *gin.Context, request oidc.StartRequest) e
 	return nil
 }
 
-// finishSignIn answers GET and POST /signin-oidc/:connection, and /signin-oidc for the connections that share it: what the
-// identity provider sent back. A POST comes from another site by design (OAuth 2.0 Form Post Response Mode); the
-// sign-in transaction's cookie guards it.
+// finishSignIn handles the callback from the identity provider: GET and POST /signin-oidc/:connection, and /signin-oidc
+// for connections that share that URL. A POST is cross-site by design (OAuth 2.0 Form Post Response Mode), and is
+// protected by the sign-in's transaction cookie.
 func (a *server) finishSignIn(c *gin.Context) error {
 	switch {
-	case c.Request.Method == http.MethodHead: // looking must not use up the code
+	case c.Request.Method == http.MethodHead: // a HEAD request must not consume the authorization code
 		return routingError(http.StatusMethodNotAllowed)
-	case isPrefetch(c.Request): // nor must a browser that only guesses that the person will come here; it asks again then
+	case isPrefetch(c.Request): // neither must a prefetch; the browser repeats the request when the user navigates
 		return &httpError{status: http.StatusTooEarly, title: http.StatusText(http.StatusTooEarly), detail: "come again with the person"}
 	}
-	if wait := a.Limiter.Peek(c.ClientIP(), limit.Failure); wait > 0 { // the provider is not asked in vain
+	if wait := a.Limiter.Peek(c.ClientIP(), limit.Failure); wait > 0 { // check before contacting the identity provider
 		return rateLimitError(wait, "too many sign-ins from your network have failed; wait a little and try again")
 	}
-	values := url.Values{} // refused by the service, which counts it
+	values := url.Values{} // if parsing fails, the service rejects the empty values and counts the failure
 	if err := c.Request.ParseForm(); err == nil {
 		values = c.Request.Form
 	}
@@ -234,21 +239,26 @@ func (a *server) finishSignIn(c *gin.Context) error {
 	return a.redirectAfterSignIn(c, done.ReturnTo)
 }
 
-// isPrefetch reports whether a browser fetches a page before anybody wants to see it (Fetch, Sec-Purpose).
+// isPrefetch reports whether r is a speculative request by the browser (Fetch, Sec-Purpose).
 func isPrefetch(r *http.Request) bool {
 	return strings.HasPrefix(r.Header.Get("Sec-Purpose"), "prefetch")
 }
 
-// shouldRetryAsGet reports whether a form of the provider's page came without the cookie of its sign-in, and may be asked for again with GET.
-// To a form of another site browsers add only cookies with SameSite=None, which development without encryption cannot set, and a
-// second form comes after the first has used the cookie up: then the others tell who is signed in. Tokens stay out of addresses.
+// shouldRetryAsGet reports whether a form that the identity provider posted lacks the transaction cookie and can be
+// repeated as a GET request.
+//
+// Browsers send only SameSite=None cookies with a cross-site POST, and such cookies cannot be set over plain HTTP in
+// development mode. The cookie is also missing if the form is posted a second time. The GET then includes the other
+// cookies, which show whether the user is already signed in. Forms that contain tokens are excluded, so that tokens
+// never appear in URLs.
 func (a *server) shouldRetryAsGet(r *http.Request, values url.Values) bool {
 	return !hasCookie(r, a.SignIn.TransactionCookie(values)) && values.Get("state") != "" &&
 		!values.Has("id_token") && !values.Has("access_token") && len(values.Encode()) <= maxRedirectQuery
 }
 
-// retryFailedSignIn answers a callback that signed nobody in: where the sign-in was only lost, or came twice, the person goes on, by a new
-// attempt if need be, which the provider answers by itself; all others are told.
+// retryFailedSignIn responds to a failed callback. If the sign-in state was merely lost or the callback is a duplicate,
+// the user continues with the existing session, or with a new attempt that the identity provider completes without
+// interaction. Other failures show an error page.
 func (a *server) retryFailedSignIn(c *gin.Context, err error, connection directory.ConnectionID) error {
 	refusal, ok := errors.AsType[*oidc.Refusal](err)
 	if !ok {
@@ -268,8 +278,9 @@ func (a *server) retryFailedSignIn(c *gin.Context, err error, connection directo
 	return a.renderSignInRefusal(c, err, oidc.StartRequest{Connection: connection})
 }
 
-// recordCallbackFailure deletes the cookie of a sign-in that finishes nothing any more, and counts the failure. Where we are the ones
-// who could not, and the code is still unused, the same callback may come again.
+// recordCallbackFailure deletes the transaction cookie of a sign-in that can no longer succeed, and counts the failure
+// against the client's rate limit unless the region was unavailable. If the region was unavailable and the code is
+// still unused, it keeps the cookie so that the callback can be retried.
 func (a *server) recordCallbackFailure(c *gin.Context, err error, values url.Values) {
 	refusal, _ := errors.AsType[*oidc.Refusal](err)
 	unavailable := directory.KindOf(err) == directory.KindUnavailable
@@ -284,7 +295,7 @@ func (a *server) recordCallbackFailure(c *gin.Context, err error, values url.Val
 	}
 }
 
-// isSignedIn reports whether this browser has a session that this node knows to be open.
+// isSignedIn reports whether the request has a session that this node can confirm is valid.
 func (a *server) isSignedIn(c *gin.Context) bool {
 	token := a.sessionToken(c.Request)
 	if token == "" {
@@ -294,7 +305,8 @@ func (a *server) isSignedIn(c *gin.Context) bool {
 	return err == nil
 }
 
-// renderSignInRefusal shows why nobody was signed in: a fixed text by class of reason, and a reference.
+// renderSignInRefusal renders the page for a refused sign-in. The page shows a fixed text for the class of the refusal,
+// and a reference.
 func (a *server) renderSignInRefusal(c *gin.Context, err error, request oidc.StartRequest) error {
 	refusal, ok := errors.AsType[*oidc.Refusal](err)
 	if !ok {

@@ -18,9 +18,10 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// Each test of this file is an attack that worked somewhere. The numbers are stable names; gaps belong to other packages.
+// Each test in this file reproduces an attack that has succeeded against another system. The numbers are stable
+// identifiers from the table in test/attacks. Missing numbers are tested elsewhere.
 
-// TestAttacks_idpResponses are attacks in what the provider, or who stands in its place, sends.
+// These attacks use responses from the identity provider, or from an attacker who impersonates it.
 func TestAttacks_idpResponses(t *testing.T) {
 	w := newTestEnv(t, false)
 	acme := w.addTenant("acme", "acme.example")
@@ -89,7 +90,7 @@ func TestAttacks_idpResponses(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			w.t = t
-			// Each algorithm is new to a fresh copy of the metadata.
+			// Let the cached metadata expire, so that it is fetched again with this case's algorithm.
 			w.ledger.Advance(25 * time.Hour)
 			acme.configureIdP(test.algorithm)
 			b := w.browser()
@@ -113,7 +114,7 @@ func TestAttacks_idpResponses(t *testing.T) {
 	}
 }
 
-// TestSignIn_toleratesIdPQuirks are oddities of honest providers that must not lock people out.
+// Harmless quirks of legitimate identity providers must not prevent users from signing in.
 func TestSignIn_toleratesIdPQuirks(t *testing.T) {
 	tests := []struct {
 		name   string
@@ -151,7 +152,8 @@ func TestSignIn_toleratesIdPQuirks(t *testing.T) {
 	}
 }
 
-// TestAttack13: a callback that this browser did not begin. No code goes to the provider.
+// A callback for a sign-in that this browser did not start is refused, and the code is not sent to the identity
+// provider.
 func TestAttack13_callbackFromAnotherBrowser(t *testing.T) {
 	w := newTestEnv(t, false)
 	acme := w.addTenant("acme", "acme.example")
@@ -180,7 +182,7 @@ func TestAttack13_callbackFromAnotherBrowser(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			w.t = t
 			b := w.browser()
-			w.startSignIn(b, url.Values{"email": {"alice@acme.example"}}) // a transaction of its own, of another state
+			w.startSignIn(b, url.Values{"email": {"alice@acme.example"}}) // gives the browser its own transaction, with a different state
 			w.wantRefusal(b, w.get(b, test.target), test.want)
 		})
 	}
@@ -189,7 +191,7 @@ func TestAttack13_callbackFromAnotherBrowser(t *testing.T) {
 	}
 }
 
-// TestAttack14: a transaction of one connection at the callback of another.
+// A transaction that was started for one connection is refused at the callback of another connection.
 func TestAttack14_callbackForAnotherConnection(t *testing.T) {
 	w := newTestEnv(t, false)
 	acme, evil := w.addTenant("acme", "acme.example"), w.addTenant("evil", "evil.example")
@@ -202,8 +204,8 @@ func TestAttack14_callbackForAnotherConnection(t *testing.T) {
 	}
 }
 
-// TestAttack17: a provider whose document sends browsers to another provider. That one does not know our redirect URI, so
-// it is enough that each connection has its own.
+// A malicious discovery document sends browsers to another identity provider. The attack fails because each connection
+// has its own redirect URI, which the other identity provider does not accept.
 func TestAttack17_redirectPerConnection(t *testing.T) {
 	w := newTestEnv(t, false)
 	acme, evil := w.addTenant("acme", "acme.example"), w.addTenant("evil", "evil.example")
@@ -221,7 +223,7 @@ func TestAttack20_replay(t *testing.T) {
 	w := newTestEnv(t, false)
 	acme := w.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	acme.configureIdP("", oidctest.CodeReusable) // so that only the ledger stands in the way
+	acme.configureIdP("", oidctest.CodeReusable) // only the ledger can prevent the replay now
 	b := w.browser()
 	callback := w.signInUntilCallback(b, "alice@acme.example", "/")
 	thief := w.browser()
@@ -354,7 +356,7 @@ func TestAttack22_transactionCookie(t *testing.T) {
 			callback := w.signInUntilCallback(b, "alice@acme.example", "/")
 			cookie := w.cookies(b, "domicile_tx_")[0]
 			test.tamper(b, cookie)
-			// The browser's jar would drop an expired cookie; an attacker's does not.
+			// A browser would drop an expired cookie, but an attacker can keep sending it.
 			fresh := w.browser()
 			fresh.SetCookies(w.serverURL(), []*http.Cookie{{Name: cookie.Name, Value: cookie.Value, Path: "/", Secure: true}})
 			w.wantRefusal(fresh, w.get(fresh, callback), test.want)
@@ -362,7 +364,8 @@ func TestAttack22_transactionCookie(t *testing.T) {
 	}
 }
 
-// foreignTransaction is a cookie that another region's node with the same keys made.
+// foreignTransaction returns a transaction cookie that was created by a node of another region with the same encryption
+// keys.
 func (w *testEnv) foreignTransaction(x *tenant) string {
 	w.t.Helper()
 	service := oidc.New(oidc.Deps{
@@ -383,7 +386,7 @@ func differentChar(c byte) string {
 	return "A"
 }
 
-// TestAttack24: a tenant's provider speaks of another tenant's people.
+// One tenant's identity provider asserts the email address of another tenant's user.
 func TestAttack24_emailFromAnotherTenant(t *testing.T) {
 	w := newTestEnv(t, false)
 	acme, evil := w.addTenant("acme", "acme.example"), w.addTenant("evil", "evil.example")
@@ -397,7 +400,7 @@ func TestAttack24_emailFromAnotherTenant(t *testing.T) {
 	if organization, ok := session["organization"].(map[string]any); done.status == http.StatusSeeOther && (!ok || organization["slug"] != "evil") {
 		t.Errorf("evil's provider signed in to %v", session)
 	}
-	// Without a namesake of its own, evil's identity is nobody.
+	// If evil has no user with that address, the identity matches no user at all.
 	evil.addIdPUser("sub-carol", "carol@acme.example", nil)
 	acme.addUser(directory.SourceSCIM, "carol@acme.example", "carol@acme.example")
 	b = w.browser()
@@ -405,7 +408,7 @@ func TestAttack24_emailFromAnotherTenant(t *testing.T) {
 	w.wantRefusal(b, w.get(b, w.authenticateAtIdP(b, authURL, "carol@acme.example")), oidc.ReasonNotProvisioned)
 }
 
-// TestAttack28: the address of a person who has left, now with another subject.
+// A new subject cannot take over the account of a former employee who had the same email address.
 func TestAttack28_reusedEmailAddress(t *testing.T) {
 	w := newTestEnv(t, false)
 	acme := w.addTenant("acme", "acme.example")
@@ -438,7 +441,8 @@ func TestAttack31_lookalikeEmailAddresses(t *testing.T) {
 			if address == "b@corp.example\x00" {
 				return // a form may trim it
 			}
-			// Where a person types it, it may be meant for what it looks like, and the provider is told so.
+			// If a user types the address into the sign-in form, it may be normalized to the address it resembles. The
+			// login hint must then be the normalized address.
 			authURL, page := w.startSignIn(w.browser(), url.Values{"email": {address}})
 			if authURL != "" && mustURL(t, authURL).Query().Get("login_hint") != "b@corp.example" {
 				t.Errorf("the address chose a provider: %d", page.status)
@@ -447,7 +451,7 @@ func TestAttack31_lookalikeEmailAddresses(t *testing.T) {
 	}
 }
 
-// TestAttack32: names of power.
+// An identity provider cannot sign in as the root user by asserting that user's name or email address.
 func TestAttack32_rootUser(t *testing.T) {
 	w := newTestEnv(t, false)
 	acme := w.addTenant("acme", "acme.example")
@@ -485,7 +489,7 @@ func TestAttack33_deactivated(t *testing.T) {
 	}
 }
 
-// TestAttack45: where a sign-in may lead. The full list is tested in oidc.
+// A sign-in must not redirect to another site. The full list of malicious URLs is tested in package oidc.
 func TestAttack45_returnTo(t *testing.T) {
 	w := newTestEnv(t, false)
 	w.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
@@ -498,7 +502,7 @@ func TestAttack45_returnTo(t *testing.T) {
 	}
 }
 
-// TestAttack46: a session planted before the sign-in does not become the victim's.
+// A session that an attacker planted before the sign-in must not become the victim's session.
 func TestAttack46_fixation(t *testing.T) {
 	w := newTestEnv(t, false)
 	acme := w.addTenant("acme", "acme.example")
@@ -519,7 +523,7 @@ func TestAttack46_fixation(t *testing.T) {
 	}
 }
 
-// TestAttack48: what a provider or an owner wrote never becomes markup.
+// Text from an identity provider or an owner is always escaped in HTML.
 func TestAttack48_markup(t *testing.T) {
 	w := newTestEnv(t, false)
 	acme := w.addTenant("acme", "acme.example")
@@ -541,7 +545,7 @@ func TestAttack48_markup(t *testing.T) {
 	}
 }
 
-// TestAttack_prefetch: a HEAD does not use up the code.
+// A HEAD request to the callback must not consume the authorization code.
 func TestAttack_prefetch(t *testing.T) {
 	w := newTestEnv(t, false)
 	w.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")

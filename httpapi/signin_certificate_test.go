@@ -16,7 +16,7 @@ import (
 
 const pathCertificate = "/.well-known/client-certificate.pem"
 
-// addCertificateKey puts a key with a certificate into the ledger, as the leader does.
+// addCertificateKey stores a signing key with a certificate in the ledger, as the leader's background job does.
 func (w *testEnv) addCertificateKey() {
 	w.t.Helper()
 	identity := testIdentity
@@ -27,7 +27,7 @@ func (w *testEnv) addCertificateKey() {
 	w.ledger.MustApply("", &key)
 }
 
-// TestClientCertificate_authenticatesAtEntraID: anybody may have the certificate, and with it alone Entra ID lets us in.
+// The client certificate is public, and uploading it is all that Entra ID needs to authenticate us.
 func TestClientCertificate_authenticatesAtEntraID(t *testing.T) {
 	c := newKnownIdPEnv(t, entraIssuer(tenantA), "acme.example")
 	c.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.IssNotSupported}})

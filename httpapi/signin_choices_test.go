@@ -14,8 +14,8 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// TestSignIn_supportsFormPost: the answer comes as a form of the provider's page, and the cookie with it; other cookies stay as they
-// are.
+// With response_mode=form_post, the callback is a cross-site POST, so the transaction cookie needs SameSite=None. Other
+// cookies keep their SameSite setting.
 func TestSignIn_supportsFormPost(t *testing.T) {
 	for name, dev := range map[string]bool{"https": false, "dev": true} {
 		t.Run(name, func(t *testing.T) {
@@ -48,7 +48,7 @@ func TestSignIn_supportsFormPost(t *testing.T) {
 	}
 }
 
-// TestSignIn_canBeInitiatedByIdP: the provider's tile begins a sign-in, at each address that it may have been given.
+// A tile on the identity provider's dashboard can start a sign-in at each of the supported URLs.
 func TestSignIn_canBeInitiatedByIdP(t *testing.T) {
 	w := newTestEnv(t, false)
 	acme := w.addTenant("acme", "acme.example")
@@ -89,7 +89,7 @@ func TestSignIn_canBeInitiatedByIdP(t *testing.T) {
 	}
 }
 
-// initiate asks as a browser does that another site has sent.
+// initiate sends a cross-site request, as a browser does when it comes from the identity provider's site.
 func (w *testEnv) initiate(b *oidctest.Browser, method, target string, form url.Values) reply {
 	w.t.Helper()
 	if method == http.MethodGet && len(form) > 0 {
@@ -99,7 +99,8 @@ func (w *testEnv) initiate(b *oidctest.Browser, method, target string, form url.
 	return w.do(b, method, target, form, "Sec-Fetch-Site", "cross-site", "Origin", "https://idp.example")
 }
 
-// TestAttack53_initiated: foreign issuers, connections that are not there, and issuers of several lead to the generic page.
+// An unknown issuer, an unknown connection, or an issuer that several connections share leads to the generic sign-in
+// page.
 func TestAttack53_initiated(t *testing.T) {
 	w := newTestEnv(t, false)
 	acme, other := w.addTenant("acme", "acme.example"), w.addTenant("other", "other.example")
@@ -135,7 +136,7 @@ func TestAttack53_initiated(t *testing.T) {
 	}
 }
 
-// TestSignIn_supportsSharedRedirectURI: where a connection has chosen it, the provider answers at the address without an id.
+// A connection can opt in to the shared redirect URI, which contains no connection ID.
 func TestSignIn_supportsSharedRedirectURI(t *testing.T) {
 	w := newTestEnv(t, false)
 	acme := w.addTenant("acme", "acme.example")
@@ -157,7 +158,7 @@ func TestSignIn_supportsSharedRedirectURI(t *testing.T) {
 	b = w.browser()
 	callback = w.signInUntilCallback(b, "alice@acme.example", "/")
 	w.wantRefusal(b, w.get(b, strings.Replace(callback, "/signin-oidc?", "/signin-oidc/"+string(acme.connection)+"?", 1)), oidc.ReasonOtherConnection)
-	// The way back to another try is known although the address does not tell.
+	// The error page offers a retry with the same connection, even though the callback URL does not identify it.
 	acme.configureIdP("", oidctest.NonceOther)
 	page := w.get(b, w.signInUntilCallback(b, "alice@acme.example", "/"))
 	if !strings.Contains(page.body, `name="connection" value="`+string(acme.connection)+`"`) {
@@ -165,7 +166,7 @@ func TestSignIn_supportsSharedRedirectURI(t *testing.T) {
 	}
 }
 
-// TestSignIn_supportsPrivateKeyJWT: a provider fetches our public keys and lets us in without a secret.
+// The identity provider fetches our public keys and authenticates us without a client secret.
 func TestSignIn_supportsPrivateKeyJWT(t *testing.T) {
 	w := newTestEnv(t, false)
 	acme := w.addTenant("acme", "acme.example")
@@ -192,7 +193,7 @@ func TestSignIn_supportsPrivateKeyJWT(t *testing.T) {
 	}
 }
 
-// TestSessions_userListsAndEndsOwnSessions: a person sees where they are signed in, and ends it; another site cannot.
+// Users can list and end their own sessions. Cross-site requests cannot end them.
 func TestSessions_userListsAndEndsOwnSessions(t *testing.T) {
 	w := newTestEnv(t, false)
 	acme := w.addTenant("acme", "acme.example")
@@ -272,7 +273,7 @@ func TestSessions_userListsAndEndsOwnSessions(t *testing.T) {
 	}
 }
 
-// TestSignIn_providerCodes: what a provider says in a code of its own is told in a sentence of ours.
+// If the identity provider rejects the client secret, the page explains the problem in our own words.
 func TestSignIn_explainsRejectedClientSecret(t *testing.T) {
 	w := newTestEnv(t, false)
 	acme := w.addTenant("acme", "acme.example")

@@ -12,7 +12,8 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// addSubsidiary adds a second connection to a tenant's organization, with a provider of its own, for one of its domains.
+// addSubsidiary adds a second connection to the tenant's organization. The connection has its own identity provider and
+// covers only the given domain.
 func (x *tenant) addSubsidiary(domain string) *tenant {
 	w := x.env
 	w.t.Helper()
@@ -23,8 +24,8 @@ func (x *tenant) addSubsidiary(domain string) *tenant {
 	return sub
 }
 
-// TestSignIn_separatesConnectionsByDomain: of an organization with two providers everybody comes to the right one, and neither speaks for the other's
-// people.
+// If an organization has two identity providers, each user is sent to the right one, and neither identity provider can
+// sign in the other's users.
 func TestSignIn_separatesConnectionsByDomain(t *testing.T) {
 	w := newTestEnv(t, false)
 	acme := w.addTenant("acme", "acme.example", "sub.example")
@@ -58,7 +59,7 @@ func TestSignIn_separatesConnectionsByDomain(t *testing.T) {
 		}
 	}
 
-	// Somebody who administers the subsidiary's provider can write down any address there.
+	// An administrator of the subsidiary's identity provider can make it assert any email address.
 	for _, test := range []struct {
 		email  string
 		claims map[string]any

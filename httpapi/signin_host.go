@@ -12,14 +12,17 @@ import (
 )
 
 const (
-	// hostRedirectCookie says that this browser was just sent to the sign-in page's host.
+	// hostRedirectCookie marks a browser that was just redirected to the host of the sign-in page.
 	hostRedirectCookie = "domicile_moved"
 	hostRedirectMaxAge = 5 * time.Second
 )
 
-// requireLoginHost is a handler of a page where a sign-in begins. Providers send browsers back to the sign-in page's host, passkeys work
-// there alone, and cookies stay on the host that set them: somebody who comes by another of our names goes there first. A proxy that
-// puts a name of its own into Host would have a browser go in circles; it is served where it is when it comes again at once.
+// requireLoginHost wraps the handler of a page that starts a sign-in. It redirects requests for any of our other host
+// names to the host of the sign-in page, because identity providers redirect back to that host, passkeys work only
+// there, and cookies are bound to the host that set them.
+//
+// A proxy that rewrites the Host header would cause a redirect loop, so a browser that returns immediately is served
+// without another redirect.
 func (a *server) requireLoginHost(next handler) handler {
 	return func(c *gin.Context) error {
 		if !a.isOtherHost(c.Request) || hasCookie(c.Request, a.cookieName(hostRedirectCookie)) {
@@ -30,22 +33,22 @@ func (a *server) requireLoginHost(next handler) handler {
 	}
 }
 
-// isOtherHost reports whether a browser asks for a page at another host than the sign-in page's. Ports do not matter, to cookies
-// neither.
+// isOtherHost reports whether r is for a host other than that of the sign-in page. It ignores the port, as cookies do.
 func (a *server) isOtherHost(r *http.Request) bool {
 	page, err := url.Parse(a.Region.LoginURL)
 	host := (&url.URL{Host: r.Host}).Hostname()
 	return err == nil && host != "" && !strings.EqualFold(host, page.Hostname())
 }
 
-// redirectToParent answers GET where forms are posted to, which browsers ask for when somebody goes to the address that they show: it leads
-// to the page above, which has the form.
+// redirectToParent handles a GET request for a URL that only accepts forms, which happens when a user opens the URL
+// from the address bar. It redirects to the parent path, which shows the form.
 func (a *server) redirectToParent(c *gin.Context) error {
 	path := c.Request.URL.EscapedPath()
 	return redirect(c, path[:strings.LastIndexByte(path, '/')]+safeQuery(c.Request.URL.Query()))
 }
 
-// safeQuery returns a query as it goes on to another page of ours: without a way back that leads away from here.
+// safeQuery encodes query, including the leading "?", for a link to one of our pages. It removes return_to if that
+// points to another site or to the home page.
 func safeQuery(query url.Values) string {
 	if oidc.SanitizeReturnTo(query.Get("return_to")) == "/" {
 		query.Del("return_to")

@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// The sign-in begins at the host of the sign-in page, whichever name of ours somebody came by, with what the address said.
+// A sign-in request to any other of our host names is redirected to the host of the sign-in page, with its path and
+// safe query parameters.
 func TestSignIn_redirectsToCanonicalHost(t *testing.T) {
 	p := newLocalEnv(t)
 	for path, want := range map[string]string{
@@ -30,7 +31,8 @@ func TestSignIn_redirectsToCanonicalHost(t *testing.T) {
 			t.Errorf("%s: %d to %q", want, a.status, a.header.Get("Location"))
 		}
 	}
-	// Behind a proxy that puts a name of its own into Host, the browser comes back at once, and is served.
+	// Behind a proxy that rewrites the Host header, the redirected request has the wrong host again. It is served
+	// anyway, to avoid a redirect loop.
 	b := p.browser()
 	headers := map[string]string{"Host": "backend.internal:8443"}
 	first := p.doWithForgedHeaders(b, http.MethodGet, "/login", nil, headers)
@@ -40,7 +42,7 @@ func TestSignIn_redirectsToCanonicalHost(t *testing.T) {
 	p.wantPage(p.doWithForgedHeaders(b, http.MethodGet, "/login", nil, headers), http.StatusOK, "Work e-mail")
 }
 
-// Where a form is posted to, a GET of the address is led to the page that has the form.
+// A GET request to the target URL of a form redirects to the page that contains the form.
 func TestSignIn_redirectsGETOfFormTarget(t *testing.T) {
 	p := newLocalEnv(t)
 	for path, want := range map[string]string{
@@ -60,8 +62,8 @@ func TestSignIn_redirectsGETOfFormTarget(t *testing.T) {
 	}
 }
 
-// Somebody who signs in at an identity provider with an account that has no access yet can try another one, and the application's
-// request still waits.
+// A user who signs in at the identity provider with an account that has no access yet can try another account. The
+// application's request remains pending.
 func TestApps_keepsRequestIfUserIsNotProvisioned(t *testing.T) {
 	s := newAppEnv(t, false)
 	s.tenant.addIdPUser("eve", "eve@acme.example", nil)
@@ -81,7 +83,7 @@ func TestApps_keepsRequestIfUserIsNotProvisioned(t *testing.T) {
 	s.startSignInReturningTo(b, shortReturnTo)
 }
 
-// Who signed in without an identity provider hears of none when signing out.
+// After a local sign-in, the signed-out page does not mention an identity provider.
 func TestLogout_omitsIdPAfterLocalSignIn(t *testing.T) {
 	p := newLocalEnv(t)
 	b := p.browser()
@@ -98,7 +100,7 @@ func TestLogout_omitsIdPAfterLocalSignIn(t *testing.T) {
 	p.wantPage(p.getPage(p.browser(), "/logout"), http.StatusOK, "identity provider")
 }
 
-// The names of parameters stay as they are written.
+// Error pages do not capitalize a parameter name at the start of a sentence.
 func TestPages_preserveParameterNames(t *testing.T) {
 	s := newAppEnv(t, false)
 	a := s.get(s.browser(), s.authorizePath("redirect_uri", "https://evil.example/"))

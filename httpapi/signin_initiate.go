@@ -11,16 +11,16 @@ import (
 	"domicile/oidc"
 )
 
-// The parameters with which a provider begins a sign-in (OpenID Connect Core §4).
+// Parameters of a sign-in that the identity provider initiates (OpenID Connect Core §4).
 const (
 	fieldIssuer = "iss"
 	fieldHint   = "login_hint"
 	fieldTarget = "target_link_uri"
 )
 
-// initiateSignIn answers GET and POST /login/initiate/:connection and /login, where a provider begins a sign-in: from its tile for
-// us, say. It asks another site by design. What comes of it is a sign-in like any other, begun in this browser now; an answer
-// that was not asked for is never taken.
+// initiateSignIn handles GET and POST for /login/initiate/:connection and /login, where an identity provider initiates
+// a sign-in, for example from its application dashboard. The request is cross-site by design. It starts a normal
+// sign-in in this browser, so unsolicited authorization responses are never accepted.
 func (a *server) initiateSignIn(c *gin.Context) error {
 	if err := c.Request.ParseForm(); err != nil {
 		return directory.Errorf(directory.KindInvalid, "", "the form cannot be read, or is too large")
@@ -40,7 +40,8 @@ func (a *server) initiateSignIn(c *gin.Context) error {
 	return a.beginSignIn(c, request)
 }
 
-// targetLinkPath returns the path that leads to a target_link_uri; "/" unless that is an address of ours or of an application.
+// targetLinkPath returns the local path that leads to a target_link_uri. It returns "/" unless the URI belongs to this
+// service or to a registered application.
 func (a *server) targetLinkPath(c *gin.Context, target string) (string, error) {
 	u, err := url.Parse(target)
 	if err != nil || a.Apps == nil || strings.EqualFold(u.Scheme+"://"+u.Host, a.loginOrigin()) {
@@ -50,7 +51,8 @@ func (a *server) targetLinkPath(c *gin.Context, target string) (string, error) {
 	return toReturnPath(target), err
 }
 
-// getClientKeys answers GET /.well-known/client-keys.json: the keys with which providers check our client assertions.
+// getClientKeys handles GET /.well-known/client-keys.json. Identity providers use these keys to verify our client
+// assertions.
 func (a *server) getClientKeys(c *gin.Context) error {
 	keys, err := a.SignIn.ClientKeys(c.Request.Context())
 	if err != nil {
@@ -59,7 +61,8 @@ func (a *server) getClientKeys(c *gin.Context) error {
 	return writeCacheable(c, "application/jwk-set+json", keys)
 }
 
-// getClientCertificate answers GET /.well-known/client-certificate.pem: what owners upload at providers that take no key set.
+// getClientCertificate handles GET /.well-known/client-certificate.pem. Owners upload this certificate to identity
+// providers that do not support key sets.
 func (a *server) getClientCertificate(c *gin.Context) error {
 	certificate, err := a.SignIn.ClientCertificate(c.Request.Context())
 	if err != nil {
@@ -69,7 +72,7 @@ func (a *server) getClientCertificate(c *gin.Context) error {
 	return writeCacheable(c, "application/pem-certificate-chain", certificate) // RFC 8555 §9.1
 }
 
-// writeCacheable writes what is the same for everybody, for a while.
+// writeCacheable writes a public response that may be cached for five minutes.
 func writeCacheable(c *gin.Context, contentType string, text []byte) error {
 	h := c.Writer.Header()
 	h["Cache-Control"] = []string{"public, max-age=300"}

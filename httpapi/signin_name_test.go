@@ -9,15 +9,15 @@ import (
 	"domicile/fsm/command"
 )
 
-// withName gives an organization a name.
+// withName sets the organization's name and returns x.
 func (x *tenant) withName(name string) *tenant {
 	x.env.t.Helper()
 	x.updateOrg(func(f *command.OrganizationFields) { f.Name = name })
 	return x
 }
 
-// TestSignIn_findsOrganizationByName: people type the name that they know; what could mean several leads to none, and says no more than an
-// unknown name does.
+// Users can enter the organization's name as they know it. An ambiguous name selects no organization and gets the same
+// response as an unknown name.
 func TestSignIn_findsOrganizationByName(t *testing.T) {
 	w := newTestEnv(t, false)
 	zuse := w.addTenant("zuse-ag", "zuse-ag.example").withName("Zuse Apparatebau")
@@ -26,7 +26,7 @@ func TestSignIn_findsOrganizationByName(t *testing.T) {
 	w.addTenant("twin1", "twin1.example").withName("Twin Works")
 	w.addTenant("twin2", "twin2.example").withName("twin works")
 	w.addTenant("off", "off.example").withName("Zuse  Apparatebau!").putConnection(false)
-	w.addTenant("fake", "fake.example").withName("zuse-ag") // a name never takes another's slug away
+	w.addTenant("fake", "fake.example").withName("zuse-ag") // a slug takes precedence over another organization's name
 	for input, want := range map[string]*tenant{
 		"Zuse Apparatebau": zuse, " zuse apparatebau\u00a0": zuse, "ZUSE-APPARATEBAU": zuse, "zuse-ag": zuse, "https://eu.example/login/zuse-ag": zuse,
 		"Müller & Söhne, Café/Bar": cafe, "muller sohne cafe bar": cafe, "Mueller & Soehne Cafe Bar": cafe, "Cafe": cafe,
@@ -45,7 +45,8 @@ func TestSignIn_findsOrganizationByName(t *testing.T) {
 	}
 }
 
-// TestDomainsPage_explainsMisplacedRecord: the page says where a record was found, and what to enter.
+// If the DNS record was created under the wrong name, the domains page shows where it was found and which name to
+// enter.
 func TestDomainsPage_explainsMisplacedRecord(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")

@@ -9,7 +9,7 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// TestAttacks_discovery: documents that a hostile or broken provider serves. Nothing of it is remembered.
+// A malicious or broken discovery document prevents the sign-in from starting, and the document is not cached.
 func TestAttacks_discovery(t *testing.T) {
 	w := newTestEnv(t, false)
 	for i, test := range []struct {
@@ -25,14 +25,14 @@ func TestAttacks_discovery(t *testing.T) {
 		{"41 nested", oidctest.DiscoveryNested},
 	} {
 		slug := "tenant" + string(rune('a'+i))
-		w.t = t // providers stay to the end: another one at the same port would be the same issuer
+		w.t = t // keep each provider until the test ends, because a new one on the same port would have the same issuer
 		x := w.addTenant(slug, slug+".example")
 		t.Run(test.name, func(t *testing.T) {
 			w.t = t
 			x.addProvisionedUser("sub-alice", "alice@"+slug+".example")
 			x.configureIdP("", test.fault)
 			authURL, page := w.startSignIn(w.browser(), url.Values{"email": {"alice@" + slug + ".example"}})
-			want := http.StatusForbidden // it answers, with what cannot be read
+			want := http.StatusForbidden // the provider responds, but the document is invalid
 			if test.fault == oidctest.DiscoveryFails {
 				want = http.StatusServiceUnavailable
 			}
@@ -40,7 +40,7 @@ func TestAttacks_discovery(t *testing.T) {
 				t.Errorf("it started: %d %q", page.status, authURL)
 			}
 			x.configureIdP("")
-			w.ledger.Advance(5 * time.Second) // for which a failure is remembered
+			w.ledger.Advance(5 * time.Second) // wait until the cached failure expires
 			if done := w.signIn(w.browser(), "alice@"+slug+".example"); done.status != http.StatusSeeOther {
 				t.Errorf("after it was mended: %d", done.status)
 			}
@@ -48,7 +48,7 @@ func TestAttacks_discovery(t *testing.T) {
 	}
 }
 
-// TestAttack42: tokens that name unknown keys do not make us fetch keys.
+// Tokens with unknown key IDs must not cause a fetch of the key set for each token.
 func TestAttack42_unknownKeys(t *testing.T) {
 	w := newTestEnv(t, false)
 	acme := w.addTenant("acme", "acme.example")
@@ -66,7 +66,7 @@ func TestAttack42_unknownKeys(t *testing.T) {
 	}
 }
 
-// TestAttack43: keys change or cannot be fetched.
+// Sign-in keeps working after a key rotation, and for a limited time while the keys cannot be fetched.
 func TestAttack43_keysChangeOrFail(t *testing.T) {
 	w := newTestEnv(t, false)
 	acme := w.addTenant("acme", "acme.example")
@@ -90,7 +90,7 @@ func TestAttack43_keysChangeOrFail(t *testing.T) {
 		t.Errorf("with keys of four days ago: %d", done.status)
 	}
 	acme.configureIdP("")
-	w.ledger.Advance(5 * time.Second) // for which a failure is remembered
+	w.ledger.Advance(5 * time.Second) // wait until the cached failure expires
 	wantSignIn("when it is back")
 	acme.provider.ResetRequests()
 	wantSignIn("again")

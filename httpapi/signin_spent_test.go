@@ -14,7 +14,8 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// sendCallback brings a callback as the provider's redirect does, or as the form of its page.
+// sendCallback sends the callback request, either as a GET after the identity provider's redirect or as a cross-site
+// form POST.
 func (w *testEnv) sendCallback(b *oidctest.Browser, callback, method string) reply {
 	w.t.Helper()
 	if method == http.MethodGet {
@@ -27,13 +28,13 @@ func (w *testEnv) sendCallback(b *oidctest.Browser, callback, method string) rep
 	values := u.Query()
 	u.RawQuery = ""
 	a := w.do(b, method, u.String(), values, "Sec-Fetch-Site", "cross-site", "Origin", "https://idp.example")
-	if next := a.header.Get("Location"); strings.HasPrefix(next, "/signin-oidc") { // without its cookie a form is asked for again
+	if next := a.header.Get("Location"); strings.HasPrefix(next, "/signin-oidc") { // a POST without the transaction cookie is redirected to a GET
 		return w.get(b, next)
 	}
 	return a
 }
 
-// deletesCookie reports whether an answer deletes a cookie.
+// deletesCookie reports whether the response deletes the named cookie.
 func (v reply) deletesCookie(name string) bool {
 	for _, header := range v.header.Values("Set-Cookie") {
 		cookie, err := http.ParseSetCookie(header)
@@ -44,7 +45,7 @@ func (v reply) deletesCookie(name string) bool {
 	return false
 }
 
-// TestSignIn_failedCallbackConsumesTransaction: a callback that failed has used the sign-in up, and nobody without its cookie can do that.
+// A failed callback consumes the sign-in transaction, but only if the request has the transaction cookie.
 func TestSignIn_failedCallbackConsumesTransaction(t *testing.T) {
 	for name, test := range map[string]struct {
 		method string
@@ -79,7 +80,7 @@ func TestSignIn_failedCallbackConsumesTransaction(t *testing.T) {
 			if !page.deletesCookie(cookie.Name) || len(w.cookies(b, "domicile_tx_")) != 0 {
 				t.Errorf("the cookie stays: %q", page.header.Values("Set-Cookie"))
 			}
-			// A browser that keeps it, though the provider would now say what it should.
+			// Resending the cookie fails, even though the identity provider would now return a valid token.
 			acme.configureIdP("", oidctest.CodeReusable)
 			acme.provider.ResetRequests()
 			b.SetCookies(w.serverURL(), []*http.Cookie{{Name: cookie.Name, Value: cookie.Value, Path: "/", Secure: true}})
@@ -98,8 +99,8 @@ func TestSignIn_failedCallbackConsumesTransaction(t *testing.T) {
 	}
 }
 
-// TestSignIn_idpRejectsCodeUsedOnAnotherNode: a node does not know what another has sent to the provider. There it is the provider that takes a
-// code once.
+// A node does not know which codes another node has sent to the identity provider. A replay on another node fails
+// because the identity provider accepts each code only once.
 func TestSignIn_idpRejectsCodeUsedOnAnotherNode(t *testing.T) {
 	w := newTestEnv(t, false)
 	acme := w.addTenant("acme", "acme.example")
@@ -115,7 +116,7 @@ func TestSignIn_idpRejectsCodeUsedOnAnotherNode(t *testing.T) {
 	w.wantRefusal(b, w.get(b, callback), oidc.ReasonExchange)
 }
 
-// TestSignIn_allowsRetryOnlyIfCodeIsUnused: where we could not go on, the same callback may come again only if the code is still unused.
+// After a temporary failure, the same callback can be retried only if the code has not been used yet.
 func TestSignIn_allowsRetryOnlyIfCodeIsUnused(t *testing.T) {
 	w := newTestEnv(t, false)
 	acme := w.addTenant("acme", "acme.example")

@@ -79,12 +79,12 @@ func TestSignIn_setsSecureCookiesAndHeaders(t *testing.T) {
 		seen++
 		ages[c.Name] = append(ages[c.Name], c.MaxAge)
 	}
-	for name, age := range ages { // a browser drops a cookie that comes under the same name, path and prefix with Max-Age=0
+	for name, age := range ages { // a browser deletes a cookie if it is set again with the same name, path and prefix and Max-Age=0
 		if dropped := len(age) == 2 && age[0] > 0 && age[1] < 0; dropped != strings.Contains(name, "domicile_tx_") {
 			t.Errorf("%s is set with Max-Age %v", name, age)
 		}
 	}
-	if seen != 5 { // transaction, region, its deletion, session, logout hint
+	if seen != 5 { // transaction, region, deletion of the transaction, session, logout hint
 		t.Errorf("%d cookies set", seen)
 	}
 	for _, a := range []reply{page, done} {
@@ -106,8 +106,8 @@ func TestSignIn_setsSecureCookiesAndHeaders(t *testing.T) {
 	}
 }
 
-// TestSignIn_handlesRepeatedCallback: a callback that comes a second time opens no session and closes none: the person goes on where somebody is
-// signed in, and by a new attempt where nobody is, because the first answer was lost.
+// A repeated callback neither opens nor closes a session. A browser that is signed in continues to its destination. A
+// browser that never received the first response starts a new sign-in.
 func TestSignIn_handlesRepeatedCallback(t *testing.T) {
 	for name, dev := range map[string]bool{"https": false, "dev": true} {
 		t.Run(name, func(t *testing.T) {
@@ -116,7 +116,7 @@ func TestSignIn_handlesRepeatedCallback(t *testing.T) {
 			acme.addProvisionedUser("sub-alice", "alice@acme.example")
 			b, late := w.browser(), w.browser()
 			callback := w.signInUntilCallback(b, "alice@acme.example", "/")
-			late.SetCookies(w.serverURL(), w.cookies(b, "domicile_tx_")) // reloads before the answer has come
+			late.SetCookies(w.serverURL(), w.cookies(b, "domicile_tx_")) // simulates a reload before the first response arrives
 			if done := w.get(b, callback); done.status != http.StatusSeeOther {
 				t.Fatalf("callback: %d", done.status)
 			}
@@ -191,7 +191,7 @@ func TestSignIn_organizationLink(t *testing.T) {
 	}
 }
 
-// TestSignIn_requiresPlanWithSignIn: an organization whose plan lacks sign-in starts none, and finishes none that was under way.
+// If an organization's plan does not include sign-in, new sign-ins cannot start, and those in progress cannot finish.
 func TestSignIn_requiresPlanWithSignIn(t *testing.T) {
 	w := newTestEnv(t, false)
 	w.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
@@ -209,7 +209,7 @@ func TestSignIn_requiresPlanWithSignIn(t *testing.T) {
 	}
 }
 
-// TestSignIn_offersOtherRegions: to another region goes the address that was typed, and nothing that was asked for here.
+// The sign-in page offers the other regions and keeps return_to, but does not reflect an email parameter from the URL.
 func TestSignIn_offersOtherRegions(t *testing.T) {
 	w := newTestEnv(t, false)
 	page := w.get(w.browser(), "/login?return_to=/secret&email=alice@acme.example")
@@ -221,7 +221,7 @@ func TestSignIn_offersOtherRegions(t *testing.T) {
 	}
 }
 
-// TestSignIn_doesNotRevealWhichUsersExist: home realm discovery must not tell who exists.
+// Home realm discovery must not reveal which users exist.
 func TestSignIn_doesNotRevealWhichUsersExist(t *testing.T) {
 	w := newTestEnv(t, false)
 	w.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
@@ -281,7 +281,7 @@ func TestSession_expires(t *testing.T) {
 	}
 }
 
-// TestSession_returns503WhenNodeIsCutOff: a node that cannot know answers 503, never 401, and keeps the cookie.
+// A node that is cut off cannot check sessions. It responds with 503, never 401, and does not delete the cookie.
 func TestSession_returns503WhenNodeIsCutOff(t *testing.T) {
 	w := newTestEnv(t, false)
 	w.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
@@ -394,7 +394,7 @@ func TestSignIn_logsNoPersonalData(t *testing.T) {
 	}
 }
 
-// TestSignIn_acceptsUserProvisionedDuringSignIn: a person who signs in the moment after being provisioned.
+// A user who is provisioned just before the callback arrives can sign in.
 func TestSignIn_acceptsUserProvisionedDuringSignIn(t *testing.T) {
 	w := newTestEnv(t, false)
 	acme := w.addTenant("acme", "acme.example")
@@ -423,7 +423,7 @@ func TestSignIn_concurrentCallbacksSucceed(t *testing.T) {
 	group.Wait()
 }
 
-// An application may say who it expects; only what is an address is shown, and it decides nothing.
+// An application may pass a login hint. The hint only prefills the form, and only if it is an email address.
 func TestLoginHint_prefillsOnlyEmailAddresses(t *testing.T) {
 	w := newTestEnv(t, false)
 	for hint, want := range map[string]bool{"ada@acme.example": true, "<b>ada</b>": false, "ada": false} {

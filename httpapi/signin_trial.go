@@ -13,8 +13,8 @@ import (
 	"domicile/oidc"
 )
 
-// startTestSignIn sends the browser to the identity provider of a connection, or of a request for one, for a sign-in that is only a
-// test: it runs on a throw-away ledger where that is in force.
+// startTestSignIn redirects the browser to the identity provider of a connection or connection request for a test
+// sign-in. The test runs on a temporary ledger in which the connection is active.
 func (a *server) startTestSignIn(c *gin.Context, v *pages.Request, test *pages.TestSignInSetup) error {
 	v.ID = test.TargetID
 	request := oidc.StartRequest{Connection: directory.ConnectionID(test.Connection), ReturnTo: v.URL("/sign-in")}
@@ -27,7 +27,8 @@ func (a *server) startTestSignIn(c *gin.Context, v *pages.Request, test *pages.T
 	return nil
 }
 
-// finishTestSignIn shows what a callback would have led to. Whoever began the test must still be signed in, and have the right to it.
+// finishTestSignIn handles the callback of a test sign-in and shows the result. The user who started the test must
+// still be signed in and have permission to run it.
 func (a *server) finishTestSignIn(c *gin.Context, name string, callback oidc.Callback) error {
 	if _, _, err := a.callerOrganization(c); err != nil {
 		return redirect(c, pathLogin)
@@ -65,6 +66,6 @@ func (a *server) renderTestSignInResult(c *gin.Context, v *pages.Request, result
 	}
 	result.Of, result.Request = v.ID, pages.TestSignInOrigin(v)
 	page := a.withLayout(c, pages.OrganizationPages, &pages.TestSignInPage, v, ui.Console{File: pages.TestSignInPage.File, Data: result})
-	page.Call = "" // programs do not sign in
+	page.Call = "" // a test sign-in has no equivalent API call
 	return a.render(c, http.StatusOK, page)
 }

@@ -11,8 +11,8 @@ import (
 	"domicile/internal/api"
 )
 
-// Whoever came in by a link tests a sign-in as owners do: the identity provider sends the browser back to the organization that the
-// test is about, and nobody is signed in.
+// A user who entered through a console link or a setup link can run a test sign-in, as an owner can. The identity
+// provider sends the browser back to the organization under test, and no session is opened.
 func TestTestSignIn_worksForLinkHolders(t *testing.T) {
 	w := newTestEnv(t, false)
 	acme := w.addTenant("acme", "acme.example")

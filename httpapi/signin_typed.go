@@ -9,7 +9,8 @@ import (
 	"domicile/text"
 )
 
-// normalizeEmail returns the e-mail address that somebody meant. What is no address comes back as it was typed, without the spaces around it.
+// normalizeEmail normalizes an email address that a user entered. If the input is not an email address, it is only
+// trimmed.
 func normalizeEmail(input string) string {
 	if address, err := text.ParseEmail(input); err == nil {
 		return address
@@ -17,8 +18,9 @@ func normalizeEmail(input string) string {
 	return trimInput(input)
 }
 
-// resolveSlug returns the slug of the organization that somebody means: by its name, its slug or its sign-in link. Where there is
-// none, it is what they typed.
+// resolveSlug returns the slug of the organization that a user identified by its name, slug or sign-in link. If no
+// organization matches, the result is derived from the input alone. If invited is true, organizations without single
+// sign-on also match.
 func (a *server) resolveSlug(c *gin.Context, text string, invited bool) string {
 	name := trimInput(text)
 	if name == "" {
@@ -27,11 +29,11 @@ func (a *server) resolveSlug(c *gin.Context, text string, invited bool) string {
 	return cmp.Or(a.SignIn.ResolveSlug(c.Request.Context(), extractSlug(text), name, invited), name)
 }
 
-// extractSlug returns the name of an organization as its sign-in link ends, of the whole link too.
+// extractSlug returns the lowercase slug in text, which is either a slug or a complete sign-in link.
 func extractSlug(text string) string {
 	text, _, _ = strings.Cut(strings.TrimRight(strings.ToLower(trimInput(text)), "/"), "?")
 	return text[strings.LastIndexByte(text, '/')+1:]
 }
 
-// trimInput takes away what nobody sees around a text.
+// trimInput removes leading and trailing white space and invisible characters.
 func trimInput(input string) string { return strings.TrimFunc(input, text.IsBlank) }

@@ -8,7 +8,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// TestSignInInput_normalizesEmailAndSlug: people's ways of writing an address lead to it, and what is none stays as it is, to be mended.
+// Common ways of writing an email address or a slug are normalized. Input that is not an address is only trimmed, so
+// that the user can correct it.
 func TestSignInInput_normalizesEmailAndSlug(t *testing.T) {
 	for input, want := range map[string]string{
 		"alice@acme.example":                           "alice@acme.example",
@@ -49,7 +50,8 @@ func TestSignInInput_normalizesEmailAndSlug(t *testing.T) {
 	}
 }
 
-// FuzzReadShort: whatever comes back as a short way demands nothing that no application can.
+// FuzzReadShort checks that a short return URL never parses to requirements that an application could not have
+// requested.
 func FuzzReadShort(f *testing.F) {
 	for _, seed := range []string{"/login/back/x?app=a&prompt=login&max_age=60", "/login/back/", "/login/back/x?max_age=-1", "?", "%"} {
 		f.Add(seed)

@@ -16,26 +16,28 @@ import (
 	"domicile/oidc/apps"
 )
 
-// Where a person is going travels in the addresses and forms of our own pages (return_to), an application's sealed request
-// included, so that a page may wait for days. Only the identity provider's pages do not carry it: for that part of the way a long
-// one waits in a cookie that browsers send to one address alone, and a short one leads there. Whatever becomes of that cookie, the
-// short one still names the application.
+// The URL to return to after sign-in, which may include an application's sealed request, is passed in the return_to
+// parameter of our own URLs and forms. A page can therefore stay open for days.
+//
+// A long return URL cannot be passed through the identity provider. It is stored in a cookie that is restricted to a
+// single path, and a short URL with that path is passed instead. Even if the cookie is lost, the short URL still
+// identifies the application.
 const (
 	pathBack           = "/login/back/"
 	returnCookie       = "domicile_way"
 	returnCookieMaxAge = 24 * time.Hour
-	maxShortReturnURL  = 120 // characters of a way that goes to the provider and back as it is
+	maxShortReturnURL  = 120 // maximum length of a return URL that is passed through the identity provider unchanged
 
 	fieldApp = "app"
 )
 
-// returnURL is a way back as it goes to an identity provider.
+// returnURL is the page to open after sign-in, in the form that is passed through the identity provider.
 type returnURL struct {
 	short string
-	long  string // waits in the cookie of short; empty: short is all of it
+	long  string // stored in a cookie for the path of short; empty if short is the complete URL
 }
 
-// shortenReturnURL makes a way that may be long one that can go to a provider.
+// shortenReturnURL converts returnTo to a form that is short enough to pass through the identity provider.
 func (a *server) shortenReturnURL(c *gin.Context, returnTo string) returnURL {
 	returnTo = oidc.SanitizeReturnTo(returnTo)
 	if len(returnTo) <= maxShortReturnURL || a.Apps == nil || a.Apps.IsUpgrading(c.Request.Context()) {
@@ -68,8 +70,9 @@ func maxAgeParam(demand oidc.AuthRequirements) string {
 	return strconv.FormatInt(demand.MaxAge, 10)
 }
 
-// pendingApplication says for which application's request a sign-in is that leads to returnTo, and what that request wants of it; nothing
-// where it is for none. Nobody gains by changing a short way: what the sign-in was is judged by the request itself.
+// pendingApplication returns the application whose authorization request is pending at returnTo, and the request's
+// sign-in requirements. It returns zero values if no request is pending. Tampering with a short return URL gains
+// nothing, because the sign-in is later checked against the sealed request.
 func (a *server) pendingApplication(c *gin.Context, returnTo string) (directory.ApplicationID, oidc.AuthRequirements) {
 	if a.Apps == nil {
 		return "", oidc.AuthRequirements{}
@@ -81,7 +84,7 @@ func (a *server) pendingApplication(c *gin.Context, returnTo string) (directory.
 	return parseShortReturnURL(returnTo)
 }
 
-// parseShortReturnURL reads what shorten wrote.
+// parseShortReturnURL parses a URL that shortenReturnURL generated.
 func parseShortReturnURL(short string) (directory.ApplicationID, oidc.AuthRequirements) {
 	address, text, _ := strings.Cut(short, "?")
 	query, err := url.ParseQuery(text)
@@ -94,10 +97,12 @@ func parseShortReturnURL(short string) (directory.ApplicationID, oidc.AuthRequir
 	}
 }
 
-// cookieEscaper escapes what a cookie's value cannot have of a way; to somebody who reads an address both are the same.
+// cookieEscaper percent-encodes the characters of a URL that are not allowed in a cookie value. The escaped URL is
+// equivalent to the original.
 var cookieEscaper = strings.NewReplacer(`"`, "%22", ";", "%3B", ",", "%2C")
 
-// setReturnCookie leaves the long part of a way with the browser, or takes it away again.
+// setReturnCookie stores the long return URL in a cookie for the path of short. If long is empty, it deletes the
+// cookie.
 func (a *server) setReturnCookie(c *gin.Context, short, long string) {
 	path, _, _ := strings.Cut(short, "?")
 	cookie := &http.Cookie{
@@ -110,8 +115,9 @@ func (a *server) setReturnCookie(c *gin.Context, short, long string) {
 	http.SetCookie(c.Writer, cookie)
 }
 
-// returnCookieName has no __Host- prefix, with which a cookie is sent everywhere. Another host of the domain could plant one: it would say
-// no more than a link to us can.
+// returnCookieName returns the name of the return URL cookie. It cannot use the __Host- prefix, which requires the path
+// "/". Another host in the same domain could therefore set the cookie, but would gain nothing that a link to us does
+// not already allow.
 func (a *server) returnCookieName() string {
 	if a.Dev {
 		return returnCookie
@@ -119,7 +125,8 @@ func (a *server) returnCookieName() string {
 	return "__Secure-" + returnCookie
 }
 
-// followReturnURL answers GET /login/back/:id: on with the way that waits there or, where it is gone, to its application.
+// followReturnURL handles GET /login/back/:id. It redirects to the long return URL in the cookie, or to the application
+// if the cookie is missing.
 func (a *server) followReturnURL(c *gin.Context) error {
 	long := oidc.SanitizeReturnTo(cookieValue(c.Request, a.returnCookieName()))
 	if long == "/" {
@@ -135,8 +142,8 @@ func (a *server) followReturnURL(c *gin.Context) error {
 	return redirect(c, long)
 }
 
-// abandonURL leads from a sign-in that came to nothing back to the application that wanted it, to tell it so; empty where it was for
-// nobody's request.
+// abandonURL returns the URL that cancels a sign-in and reports this to the application that requested it. It returns
+// "" if no application requested the sign-in.
 func abandonURL(returnTo string) string {
 	if !strings.HasPrefix(returnTo, resumePath) && !strings.HasPrefix(returnTo, pathBack) {
 		return ""
@@ -148,7 +155,7 @@ func abandonURL(returnTo string) string {
 	return returnTo + separator + fieldAbandon + "=yes"
 }
 
-// restartApplication leads to where an application begins, because what the person was doing there is lost.
+// restartApplication sends the user to the start page of an application after the original request was lost.
 func (a *server) restartApplication(c *gin.Context, id directory.ApplicationID) error {
 	app, err := a.findApplication(c, func(place *apps.Link) bool { return place.Application == id })
 	switch {
@@ -165,7 +172,7 @@ func (a *server) restartApplication(c *gin.Context, id directory.ApplicationID) 
 	})
 }
 
-// findApplication finds the first application that is meant; a place without an address where there is none.
+// findApplication returns the first application for which match returns true, or the zero value if there is none.
 func (a *server) findApplication(c *gin.Context, match func(*apps.Link) bool) (apps.Link, error) {
 	if a.Apps == nil {
 		return apps.Link{}, nil
@@ -179,11 +186,11 @@ func (a *server) findApplication(c *gin.Context, match func(*apps.Link) bool) (a
 	return apps.Link{}, err
 }
 
-// redirectAfterSignIn ends a sign-in where the person was going; somebody who came for nothing in particular, from the tile of an identity provider
-// say, goes to the default application.
+// redirectAfterSignIn redirects to returnTo. A user without a destination, such as one who came from the identity
+// provider's dashboard, is sent to the default application.
 func (a *server) redirectAfterSignIn(c *gin.Context, returnTo string) error {
 	if returnTo = oidc.SanitizeReturnTo(returnTo); returnTo == "/" {
-		// Where it cannot be known, our own page has the applications too.
+		// If the lookup fails, fall back to our home page, which also lists the applications.
 		if app, err := a.findApplication(c, func(place *apps.Link) bool { return place.Default }); err == nil && app.URL != "" {
 			return redirectExternal(c, app.URL)
 		}
@@ -191,7 +198,8 @@ func (a *server) redirectAfterSignIn(c *gin.Context, returnTo string) error {
 	return redirect(c, returnTo)
 }
 
-// resumeIfSignedIn sends a browser on whose session does for what it is waiting for: another tab has signed in meanwhile, say.
+// resumeIfSignedIn skips the sign-in if the browser's session already satisfies the request pending at returnTo, for
+// example because the user signed in from another tab. It reports whether it redirected the browser.
 func (a *server) resumeIfSignedIn(c *gin.Context, returnTo string) (redirected bool) {
 	session := a.sessionToken(c.Request)
 	if session == "" || a.Apps == nil {

@@ -15,11 +15,12 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// Rows of "The way back to the application is lost" and "A page where one silent new attempt would do": whatever expired, people
-// end in the application that they came from.
+// The tests in this file check that users end up in the application they came from, no matter what expired during the
+// sign-in.
 
-// followToExternalURL walks from an answer through our own pages, and the provider's where it knows the person, and returns the address outside at
-// which the browser ends. On the way no request has more cookies than nginx takes.
+// followToExternalURL follows redirects, starting with response a, through our own pages and through the sign-in at the
+// identity provider. It returns the first URL on another site. It also checks that no request has more cookies than
+// nginx accepts.
 func (s *appEnv) followToExternalURL(b *oidctest.Browser, a reply) *url.URL {
 	s.testEnv.t.Helper()
 	for range 12 {
@@ -39,7 +40,7 @@ func (s *appEnv) followToExternalURL(b *oidctest.Browser, a reply) *url.URL {
 	return nil
 }
 
-// checkCookieSize checks the Cookie header that a browser sends to an address.
+// checkCookieSize checks that the Cookie header that the browser would send to target is smaller than 8 KiB.
 func (s *appEnv) checkCookieSize(b *oidctest.Browser, target string) {
 	s.testEnv.t.Helper()
 	to := s.serverURL().ResolveReference(mustURL(s.testEnv.t, target))
@@ -52,7 +53,7 @@ func (s *appEnv) checkCookieSize(b *oidctest.Browser, target string) {
 	}
 }
 
-// wantAppCallback checks that a browser ended in the application, with a code.
+// wantAppCallback checks that location is the application's callback URL, with a code and the given state.
 func (s *appEnv) wantAppCallback(location *url.URL, state string) {
 	s.testEnv.t.Helper()
 	if !strings.HasPrefix(location.String(), shopCallback+"?") || location.Query().Get("code") == "" || location.Query().Get("state") != state {
@@ -60,7 +61,7 @@ func (s *appEnv) wantAppCallback(location *url.URL, state string) {
 	}
 }
 
-// submitSignInForm sends the form of a sign-in page.
+// submitSignInForm submits the form of the sign-in page with the test user's email address.
 func (s *appEnv) submitSignInForm(b *oidctest.Browser, returnTo string) reply {
 	s.testEnv.t.Helper()
 	_, page := s.startSignIn(b, url.Values{"email": {appUserEmail}, "return_to": {returnTo}})
@@ -76,13 +77,13 @@ func TestReturnToApp_worksInFourTabsAfterSessionEnded(t *testing.T) {
 	}
 	s.wantAppCallback(s.followToExternalURL(b, s.submitSignInForm(b, returnURLs[0])), "the state")
 	calls := s.provider.Count(oidctest.EndpointToken)
-	s.wantAppCallback(s.followToExternalURL(b, s.submitSignInForm(b, returnURLs[1])), "the state")                         // the form is sent
-	s.wantAppCallback(s.followToExternalURL(b, s.get(b, "/login?return_to="+url.QueryEscape(returnURLs[2]))), "the state") // the page is loaded again
+	s.wantAppCallback(s.followToExternalURL(b, s.submitSignInForm(b, returnURLs[1])), "the state")                         // submit the form
+	s.wantAppCallback(s.followToExternalURL(b, s.get(b, "/login?return_to="+url.QueryEscape(returnURLs[2]))), "the state") // reload the page
 	s.wantAppCallback(s.followToExternalURL(b, s.get(b, returnURLs[3])), "the state")
 	if n := s.provider.Count(oidctest.EndpointToken); n != calls {
 		t.Errorf("a person who is signed in is sent to the provider %d times", n-calls)
 	}
-	// Somebody else is meant: the session of the other tab does not do.
+	// If the form has another user's address, the session from the other tab is not reused.
 	if authURL, page := s.startSignIn(b, url.Values{"email": {"other@acme.example"}, "return_to": {s.startPendingRequest(s.browser())}}); authURL == "" || !strings.HasPrefix(authURL, s.provider.Issuer()) {
 		t.Errorf("another address leads to %q, %d", authURL, page.status)
 	}
@@ -96,7 +97,7 @@ func TestReturnToApp_worksAfterTabWasIdleOvernight(t *testing.T) {
 	s.wantAppCallback(s.followToExternalURL(b, s.submitSignInForm(b, returnTo)), "the state")
 }
 
-// setInitiateURI gives the application an address where signing in to it begins.
+// setInitiateURI sets the URI at which the application starts a sign-in, and whether it is the default application.
 func (s *appEnv) setInitiateURI(uri string, isDefault bool) {
 	s.testEnv.t.Helper()
 	old, _ := s.ledger.FSM.View().Application(s.app)
@@ -108,8 +109,8 @@ func (s *appEnv) setInitiateURI(uri string, isDefault bool) {
 	})
 }
 
-// TestReturnToApp_usesDefaultApplicationForIdPTile: somebody who comes for no application in particular ends in the default one, and where there is
-// none finds all of them.
+// A user who starts from a tile on the identity provider's dashboard ends up in the default application. If there is no
+// default, the user sees a list of all applications.
 func TestReturnToApp_usesDefaultApplicationForIdPTile(t *testing.T) {
 	s := newAppEnv(t, false)
 	tile := "/login/initiate/" + string(s.connection)
@@ -136,8 +137,8 @@ func TestReturnToApp_usesDefaultApplicationForIdPTile(t *testing.T) {
 	if a := s.get(b, s.signInUntilCallback(b, appUserEmail, "/account/keys")); a.header.Get("Location") != "/account/keys" {
 		t.Errorf("a person who wants something of ours ends at %s", a.header.Get("Location"))
 	}
-	// A request that the application has forgotten begins anew there; one with a demand is answered, or the person would have to meet
-	// it twice.
+	// An old request, which the application has probably forgotten, is restarted at the application. A request with a
+	// prompt is completed instead, because otherwise the user would be prompted twice.
 	returnTo, returnToWithPrompt := s.startPendingRequest(s.browser()), s.startPendingRequest(s.browser(), "prompt", "select_account")
 	s.ledger.Advance(14 * time.Hour)
 	b = s.browser()
@@ -148,25 +149,26 @@ func TestReturnToApp_usesDefaultApplicationForIdPTile(t *testing.T) {
 	s.wantAppCallback(s.followToExternalURL(b, s.submitSignInForm(b, returnToWithPrompt)), "the state")
 }
 
-// TestReturnToApp_worksAfterLateCallback: the sign-in's cookie has expired, is gone with all others, or was used: the address that the
-// provider sends people to is good nevertheless.
+// The callback URL still leads to the application if the transaction cookie has expired, was already used, or was lost
+// along with all other cookies.
 func TestReturnToApp_worksAfterLateCallback(t *testing.T) {
 	for name, state := range map[string]string{"short state": "the state", "long state": strings.Repeat("s", 1900)} {
 		t.Run(name, func(t *testing.T) {
 			s := newAppEnv(t, false)
 			b := s.browser()
 			callback := s.signInUntilCallback(b, appUserEmail, s.startPendingRequest(b, "state", state))
-			s.ledger.Advance(25 * time.Minute) // second factor, coffee
+			s.ledger.Advance(25 * time.Minute) // the user is slow to complete the second factor
 			s.wantAppCallback(s.followToExternalURL(b, s.get(b, callback)), state)
 
-			// Back, after signing in: the application has had its answer, and begins anew.
+			// The user clicks Back after signing in. The application already has its response, so the page links to the
+			// application to start over.
 			if a := s.get(b, callback); a.status != http.StatusSeeOther {
 				t.Errorf("back: %d\n%s", a.status, a.body)
 			} else if a = s.get(b, a.header.Get("Location")); !strings.Contains(a.body, `href="https://shop.example/"`) {
 				t.Errorf("back: %d to %s\n%s", a.status, a.header.Get("Location"), a.body)
 			}
 
-			// Another browser, weeks later: a bookmark of the provider's login page.
+			// Weeks later, another browser uses a bookmark of the identity provider's sign-in page.
 			s.ledger.Advance(20 * 24 * time.Hour)
 			b = s.browser()
 			a := s.get(b, callback)
@@ -181,7 +183,8 @@ func TestReturnToApp_worksAfterLateCallback(t *testing.T) {
 	}
 }
 
-// TestReturnToApp_keepsCookiesSmall: five tabs at the provider, with long states, and each comes back.
+// Five tabs with long state values wait at the identity provider. The cookies stay small, and each tab returns to the
+// application.
 func TestReturnToApp_keepsCookiesSmall(t *testing.T) {
 	for _, length := range []int{1000, 2000} {
 		s := newAppEnv(t, false)
@@ -199,7 +202,7 @@ func TestReturnToApp_keepsCookiesSmall(t *testing.T) {
 	}
 }
 
-// TestReturnToApp_keepsPromptAfterTransactionExpires: what the application demands of the sign-in survives its loss.
+// The application's prompt=login still applies after the sign-in transaction has expired.
 func TestReturnToApp_keepsPromptAfterTransactionExpires(t *testing.T) {
 	s := newAppEnv(t, false)
 	b := s.newSignedInBrowser(appUserEmail)
@@ -207,7 +210,7 @@ func TestReturnToApp_keepsPromptAfterTransactionExpires(t *testing.T) {
 	callback := s.signInUntilCallback(b, appUserEmail, s.startPendingRequest(b, "prompt", "login"))
 	s.ledger.Advance(11 * time.Minute)
 	retry := s.get(b, callback)
-	// The session from before does not do for the request, and is not what ends the sign-in.
+	// The existing session does not satisfy the request, so the browser must be sent to sign in again.
 	location := mustURL(t, retry.header.Get("Location"))
 	for range 3 {
 		if strings.HasPrefix(location.String(), s.provider.Issuer()) || location.Path == "/login" {
@@ -226,7 +229,8 @@ func TestReturnToApp_keepsPromptAfterTransactionExpires(t *testing.T) {
 	s.checkRecentAuthTime(end.Query().Get("code"))
 }
 
-// TestReturnToApp_worksDuringUpgrade: nodes of v0.2 find an application's request in a cookie, under a short name.
+// During an upgrade from v0.2, the application's request is stored in a cookie under a short name, which is where v0.2
+// nodes look for it.
 func TestReturnToApp_worksDuringUpgrade(t *testing.T) {
 	s := newAppEnvIn(newTestEnvWithLedger(t, fsmtest.New(t, testIdentity, command.SecondLevel), false))
 	b := s.browser()
@@ -245,7 +249,8 @@ func TestReturnToApp_worksDuringUpgrade(t *testing.T) {
 	s.wantAppCallback(s.followToExternalURL(b, back), "the state")
 }
 
-// TestSignIn_retriesSilently: each ends with a session, and nobody sees a page or clicks.
+// After a recoverable failure, the sign-in is retried once automatically. It ends with a session, without an error page
+// or a click by the user.
 func TestSignIn_retriesSilently(t *testing.T) {
 	t.Run("Keycloak's authentication_expired", func(t *testing.T) {
 		s := newAppEnv(t, false)
@@ -258,7 +263,7 @@ func TestSignIn_retriesSilently(t *testing.T) {
 		s := newAppEnv(t, false)
 		b := s.browser()
 		callback := s.signInUntilCallback(b, appUserEmail, s.startPendingRequest(b))
-		twin := s.cloneBrowser(b) // the first answer never reaches the browser
+		twin := s.cloneBrowser(b) // the first response never reaches the browser
 		if a := s.get(twin, callback); a.status != http.StatusSeeOther {
 			t.Fatalf("the first: %d", a.status)
 		}
@@ -300,7 +305,8 @@ func TestSignIn_retriesSilently(t *testing.T) {
 	})
 }
 
-// TestRefusalPage_explainsMissingCookies: a browser that keeps no cookies is told so, after one attempt that cures all else.
+// A browser that does not store cookies gets an explanation, but only after one automatic retry has ruled out other
+// causes.
 func TestRefusalPage_explainsMissingCookies(t *testing.T) {
 	s := newAppEnv(t, false)
 	callback := s.signInUntilCallback(s.browser(), appUserEmail, s.startPendingRequest(s.browser()))
@@ -319,8 +325,8 @@ func TestRefusalPage_explainsMissingCookies(t *testing.T) {
 	}
 }
 
-// TestRefusalPage_offersAnotherAccount: somebody who came with the wrong one of two accounts chooses, and comes back to the application. Where the
-// provider does not ask, it is told to begin anew.
+// A user who signed in with the wrong account can choose another one and return to the application. If the identity
+// provider ignores prompt=select_account, the next attempt uses prompt=login.
 func TestRefusalPage_offersAnotherAccount(t *testing.T) {
 	s := newAppEnv(t, false)
 	s.tenant.addIdPUser("private", "private@acme.example", nil)
@@ -341,7 +347,7 @@ func TestRefusalPage_offersAnotherAccount(t *testing.T) {
 	s.wantAppCallback(s.followToExternalURL(b, s.get(b, s.authenticateAtIdP(b, a.header.Get("Location"), appUserEmail))), "the state")
 }
 
-// hiddenFieldsOfForm returns the hidden fields of the form that has a field.
+// hiddenFieldsOfForm returns the hidden fields of the first form on the page that contains the named field.
 func hiddenFieldsOfForm(t *testing.T, page, field string) url.Values {
 	t.Helper()
 	for _, form := range strings.Split(page, "<form")[1:] {
@@ -361,7 +367,7 @@ func hiddenFieldsOfForm(t *testing.T, page, field string) url.Values {
 	return nil
 }
 
-// TestRefusalPage_isSameForInactiveAndUnknownUsers: who was never assigned and who no longer is read the same, and it is true for both.
+// A user who was never provisioned and a deactivated user see the same message, and its wording is true for both.
 func TestRefusalPage_isSameForInactiveAndUnknownUsers(t *testing.T) {
 	s := newAppEnv(t, false)
 	s.tenant.addIdPUser("outsider", "outsider@acme.example", nil)
@@ -382,7 +388,8 @@ func TestRefusalPage_isSameForInactiveAndUnknownUsers(t *testing.T) {
 	}
 }
 
-// TestWayBack_invited: people without an identity provider come back too, however long the request is and the mail takes.
+// Every sign-in page carries the return URL, even for a long request, so that users without an identity provider also
+// return to the application.
 func TestReturnToApp_everySignInPageKeepsReturnURL(t *testing.T) {
 	s := newAppEnv(t, false)
 	b := s.browser()
@@ -404,7 +411,7 @@ func TestReturnToApp_everySignInPageKeepsReturnURL(t *testing.T) {
 	}
 }
 
-// TestReturnToApp_ignoresForgedReturnURLs: a way that nobody made leads nowhere but here.
+// A forged or malformed return URL never leads to another site.
 func TestReturnToApp_ignoresForgedReturnURLs(t *testing.T) {
 	s := newAppEnv(t, false)
 	b := s.newSignedInBrowser(appUserEmail)
@@ -430,7 +437,8 @@ func TestReturnToApp_ignoresForgedReturnURLs(t *testing.T) {
 	}
 }
 
-// TestTyped: what people type and paste leads to their provider, and a mistake is there to be mended.
+// Typed or pasted addresses in common formats lead to the right identity provider. A mistyped address stays in the
+// form, so that the user can correct it.
 func TestSignIn_acceptsPastedAddresses(t *testing.T) {
 	w := newTestEnv(t, false)
 	w.addTenant("acme", "acme.example", "xn--bcher-kva.example")

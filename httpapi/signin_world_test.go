@@ -18,7 +18,7 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// origin is that of the sign-in page.
+// origin returns the origin of the sign-in page.
 func (w *testEnv) origin() string { return strings.TrimSuffix(w.parts.Region.LoginURL, "/login") }
 
 // tenant is an organization with its identity provider.
@@ -29,7 +29,7 @@ type tenant struct {
 	connection directory.ConnectionID
 	provider   *oidctest.Provider
 	settings   directory.ConnectionSettings
-	domains    []string // of the connection alone
+	domains    []string // domains of the connection, not of the organization
 }
 
 const password = "correct horse"
@@ -44,7 +44,7 @@ func (w *testEnv) addTenant(slug string, domains ...string) *tenant {
 	return x
 }
 
-// startProvider starts the identity provider, which knows the region as a client.
+// startProvider starts the identity provider, with the region registered as a client.
 func (x *tenant) startProvider() {
 	w := x.env
 	w.t.Helper()
@@ -72,7 +72,7 @@ func (x *tenant) record() *directory.Organization {
 	return o.Record()
 }
 
-// createOrg makes the organization; its first domain has the root user.
+// createOrg creates the organization. The root user's email address is in the first domain.
 func (x *tenant) createOrg(name string, domains ...string) {
 	x.env.t.Helper()
 	x.propose(&command.CreateOrganization{OrganizationFields: command.OrganizationFields{
@@ -80,7 +80,7 @@ func (x *tenant) createOrg(name string, domains ...string) {
 	}})
 }
 
-// updateOrg edits the organization; what it leaves alone stays.
+// updateOrg applies edit to the organization's current fields and stores the result.
 func (x *tenant) updateOrg(edit func(*command.OrganizationFields)) {
 	x.env.t.Helper()
 	o := x.record()
@@ -92,13 +92,13 @@ func (x *tenant) updateOrg(edit func(*command.OrganizationFields)) {
 	x.propose(&command.UpdateOrganization{ExpectVersion: o.Version, OrganizationFields: fields})
 }
 
-// setBreakGlass lists the addresses that may sign in when the identity provider fails.
+// setBreakGlass sets the break-glass addresses, which can sign in when the identity provider fails.
 func (x *tenant) setBreakGlass(addresses ...string) {
 	x.env.t.Helper()
 	x.updateOrg(func(f *command.OrganizationFields) { f.BreakGlass = addresses })
 }
 
-// putConnection writes the connection anew, which gives it a new version.
+// putConnection creates or replaces the connection, which gives it a new version.
 func (x *tenant) putConnection(enabled bool) {
 	x.env.t.Helper()
 	secret, err := x.env.parts.Keyring.Seal(oidc.SecretPlace(testIdentity, x.id, x.connection), seal.NewSecret("client secret of "+x.slug))
@@ -111,7 +111,7 @@ func (x *tenant) putConnection(enabled bool) {
 	})
 }
 
-// addUser is somebody in the ledger.
+// addUser creates an active user in the ledger and returns the user's ID.
 func (x *tenant) addUser(source directory.Source, name string, emails ...string) directory.ResourceID {
 	x.env.t.Helper()
 	id := directory.ResourceID(seal.NewID())
@@ -126,14 +126,15 @@ func newUserFields(name string, active bool, emails ...string) command.UserField
 	}
 }
 
-// addIdPUser is somebody at the provider.
+// addIdPUser creates an account at the identity provider.
 func (x *tenant) addIdPUser(subject, email string, claims map[string]any) {
 	x.provider.AddUser(oidctest.User{
 		Subject: subject, Email: email, EmailVerified: true, Name: "Name of " + subject, Password: password, Claims: claims,
 	})
 }
 
-// addProvisionedUser is somebody on both sides, under the same address.
+// addProvisionedUser creates an account at the identity provider and a SCIM user with the same email address. It
+// returns the user's ID.
 func (x *tenant) addProvisionedUser(subject, email string) directory.ResourceID {
 	x.env.t.Helper()
 	x.addIdPUser(subject, email, nil)
@@ -146,7 +147,7 @@ func (w *testEnv) browser() *oidctest.Browser {
 
 func (w *testEnv) clientTLSConfig() *tls.Config { return &tls.Config{RootCAs: w.roots} }
 
-// do is a request of a browser; a form goes as a page of ours sends it.
+// do sends a request from the browser. A POST is sent as a same-origin form submission.
 func (w *testEnv) do(b *oidctest.Browser, method, target string, form url.Values, header ...string) reply {
 	w.t.Helper()
 	if method == http.MethodPost {
@@ -155,7 +156,7 @@ func (w *testEnv) do(b *oidctest.Browser, method, target string, form url.Values
 	return w.roundTrip(b.Do, w.newRequest(method, target, form.Encode(), header...))
 }
 
-// doJSON is a request of a script on a page of ours.
+// doJSON sends a same-origin JSON request from the browser, as a script on one of our pages would.
 func (w *testEnv) doJSON(b *oidctest.Browser, method, target, body string, header ...string) reply {
 	w.t.Helper()
 	return w.roundTrip(b.Do, w.newRequest(method, target, body, append([]string{"Content-Type", "application/json", "Sec-Fetch-Site", "same-origin"}, header...)...))
@@ -166,14 +167,16 @@ func (w *testEnv) get(b *oidctest.Browser, target string) reply {
 	return w.do(b, http.MethodGet, target, nil)
 }
 
-// startSignIn posts the sign-in form and returns the address at the provider, empty if there is none.
+// startSignIn submits the sign-in form. It returns the URL of the redirect to the identity provider, or "" if there is
+// no redirect, and the response.
 func (w *testEnv) startSignIn(b *oidctest.Browser, form url.Values) (string, reply) {
 	w.t.Helper()
 	page := w.do(b, http.MethodPost, "/login/start", form)
 	return page.header.Get("Location"), page
 }
 
-// signInUntilCallback signs in at the provider and returns the address that it sends the browser back to, not yet visited.
+// signInUntilCallback starts a sign-in and authenticates at the identity provider. It returns the callback URL without
+// requesting it.
 func (w *testEnv) signInUntilCallback(b *oidctest.Browser, email, returnTo string) string {
 	w.t.Helper()
 	authURL, page := w.startSignIn(b, url.Values{"email": {email}, "return_to": {returnTo}})
@@ -199,7 +202,8 @@ func (w *testEnv) authenticateAtIdP(b *oidctest.Browser, authURL, email string) 
 	return location
 }
 
-// completeSignIn signs somebody in from the provider's address to the page at the end, whatever way the answer takes.
+// completeSignIn signs a user in, starting at the identity provider's authorization URL, and returns the final page. It
+// works with every response mode.
 func (w *testEnv) completeSignIn(b *oidctest.Browser, authURL, login string) reply {
 	w.t.Helper()
 	return w.roundTrip(func(r *http.Request) (*http.Response, error) {
@@ -208,13 +212,13 @@ func (w *testEnv) completeSignIn(b *oidctest.Browser, authURL, login string) rep
 	}, w.newRequest(http.MethodGet, authURL, ""))
 }
 
-// signIn walks all the way and returns the answer to the callback.
+// signIn performs a complete sign-in and returns the response to the callback request.
 func (w *testEnv) signIn(b *oidctest.Browser, email string) reply {
 	w.t.Helper()
 	return w.get(b, w.signInUntilCallback(b, email, "/"))
 }
 
-// session is GET /api/v1/session.
+// session returns the status and the decoded body of GET /api/v1/session.
 func (w *testEnv) session(b *oidctest.Browser) (int, map[string]any) {
 	w.t.Helper()
 	a := w.get(b, "/api/v1/session")
@@ -225,8 +229,8 @@ func (w *testEnv) session(b *oidctest.Browser) (int, map[string]any) {
 	return a.status, doc
 }
 
-// wantRefusal checks that a callback was refused for this reason and gave no session, and that the browser is either sent to the
-// provider for a new attempt or sees a page with the reference of the log line.
+// wantRefusal checks that a callback was refused for the given reason and opened no session. The response must either
+// start a new attempt at the identity provider or show the reference of the log entry.
 func (w *testEnv) wantRefusal(b *oidctest.Browser, a reply, want oidc.Reason) {
 	w.t.Helper()
 	line := w.logs.last("sign-in refused")
@@ -242,7 +246,7 @@ func (w *testEnv) wantRefusal(b *oidctest.Browser, a reply, want oidc.Reason) {
 	}
 }
 
-// startsNewAttempt reports whether an answer begins a new attempt at the provider.
+// startsNewAttempt reports whether the response redirects to the identity provider for a new sign-in attempt.
 func startsNewAttempt(a reply) bool {
 	return a.status == http.StatusSeeOther && strings.Contains(a.header.Get("Location"), "code_challenge=")
 }

@@ -17,7 +17,8 @@ func (s *appEnv) setSuspended(suspended bool) {
 	s.updateOrg(func(f *command.OrganizationFields) { f.Suspended = suspended })
 }
 
-// People of a suspended organization are nobody to applications, and read why when they sign in. Its owners come in, and to no application.
+// Users of a suspended organization cannot access applications, and see the reason when they sign in. Owners can still
+// sign in to the console, but not to applications.
 func TestSuspended_blocksApplications(t *testing.T) {
 	s := newAppEnv(t, false)
 	s.propose(&command.ChangeGrants{Put: []command.Grant{{User: s.addProvisionedUser("ada", "ada@acme.example"), Role: directory.RoleOwner}}})
@@ -54,7 +55,7 @@ func TestSuspended_blocksApplications(t *testing.T) {
 	}
 }
 
-// Invited people read the same once their code is right, and not before.
+// Invited users see the suspension notice only after they have entered the correct code.
 func TestSuspended_blocksEmailCodeSignIn(t *testing.T) {
 	p := newLocalEnv(t)
 	(&appEnv{testEnv: p.testEnv, tenant: p.tenant}).setSuspended(true)
@@ -66,8 +67,8 @@ func TestSuspended_blocksEmailCodeSignIn(t *testing.T) {
 	}
 }
 
-// The operator suspends over the API and on a page that says how many people it concerns; owners do not. What the identity provider
-// sends meanwhile is kept.
+// The operator can suspend an organization through the API, or on a page that shows how many users are affected. Owners
+// cannot. Changes that the identity provider sends during the suspension are stored.
 func TestSuspended_isControlledByOperator(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")

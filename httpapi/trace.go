@@ -12,18 +12,18 @@ import (
 	"go.opentelemetry.io/otel/trace"
 )
 
-// serverSpanOptions begins the span of a request.
+// serverSpanOptions are the options for starting the span of a request.
 var serverSpanOptions = []trace.SpanStartOption{trace.WithSpanKind(trace.SpanKindServer)}
 
-// serverSpan is what the span of a request says, by OpenTelemetry's conventions for HTTP servers. What they have and may name a
-// person or hold a secret is left out: the client's address and user agent, the query, and in the path whatever is no part of
-// the route.
+// serverSpan holds the name and attributes of a route's spans, following the OpenTelemetry conventions for HTTP
+// servers. It omits attributes that could identify a user or contain a secret: the client's address, the user agent,
+// the query, and path parameters.
 type serverSpan struct {
-	name       string // empty where no route matches: the method names the span
+	name       string // empty for unmatched requests, whose spans are named after the method
 	attributes []attribute.KeyValue
 }
 
-// newServerSpan describes the requests of a route; one without a method stands for paths that no route has.
+// newServerSpan returns the span name and attributes for a route. A route without a method represents unmatched paths.
 func (a *server) newServerSpan(r route) serverSpan {
 	scheme := "http"
 	if a.secure {
@@ -37,10 +37,10 @@ func (a *server) newServerSpan(r route) serverSpan {
 	}}
 }
 
-// redacted is what the conventions put in the place of what is not for everybody.
+// redacted is the placeholder that the OpenTelemetry conventions use for sensitive values.
 const redacted = "REDACTED"
 
-// redactParameters returns the path of a route with nothing in the places of its parameters.
+// redactParameters replaces each parameter in a route's path with the placeholder.
 func redactParameters(path string) string {
 	parts := strings.Split(path, "/")
 	for i, part := range parts {
@@ -61,7 +61,8 @@ func (s *serverSpan) nameFor(r *http.Request) string {
 	return "HTTP"
 }
 
-// knownMethods are those that the conventions know. The text of another one is the client's own.
+// knownMethods maps the HTTP methods in the OpenTelemetry conventions to their attributes. Other methods are arbitrary
+// client input and are not recorded.
 var knownMethods = map[string]attribute.KeyValue{
 	http.MethodGet: semconv.HTTPRequestMethodGet, http.MethodHead: semconv.HTTPRequestMethodHead,
 	http.MethodPost: semconv.HTTPRequestMethodPost, http.MethodPut: semconv.HTTPRequestMethodPut,
@@ -77,7 +78,7 @@ func methodAttribute(r *http.Request) attribute.KeyValue {
 	return semconv.HTTPRequestMethodOther
 }
 
-// end ends the span of a request that was answered. A span that nobody will see is not described.
+// end ends the span of a completed request. It sets attributes only if the span is recording or the request failed.
 func (s *serverSpan) end(span trace.Span, r *http.Request, status int) {
 	failed := status >= http.StatusInternalServerError
 	if failed || span.IsRecording() {
@@ -85,7 +86,7 @@ func (s *serverSpan) end(span trace.Span, r *http.Request, status int) {
 	}
 	if failed {
 		span.SetAttributes(semconv.ErrorTypeKey.String(strconv.Itoa(status)))
-		span.SetStatus(codes.Error, "") // the status code says why
+		span.SetStatus(codes.Error, "") // the status code is sufficient
 	}
 	span.End()
 }

@@ -21,7 +21,8 @@ import (
 	"domicile/internal/ui"
 )
 
-// The span of a request is one of a server, as OpenTelemetry's conventions for HTTP describe it, and names nobody.
+// Each request produces a server span that follows the OpenTelemetry conventions for HTTP and contains no personal
+// data.
 func TestServerSpans_followHTTPConventions(t *testing.T) {
 	file := t.TempDir() + "/spans"
 	tracing, err := telemetry.NewTracing(t.Context(), telemetry.TraceConfig{File: file, Sample: 1})

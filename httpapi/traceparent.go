@@ -11,8 +11,8 @@ import (
 	"domicile/internal/telemetry"
 )
 
-// startSpan starts the span of a request. It continues the trace of a trusted caller. The trace of any other caller is only
-// linked, so that nobody can choose trace ids or force sampling.
+// startSpan starts the span of a request. It continues the trace of a trusted caller. For other callers it only links
+// to their trace, so that they cannot choose trace IDs or force sampling.
 func (a *server) startSpan(ctx context.Context, name string, r *http.Request, event *telemetry.Event) (context.Context, trace.Span) {
 	parent := a.Tracing.Parent(r.Header)
 	switch {
@@ -26,8 +26,9 @@ func (a *server) startSpan(ctx context.Context, name string, r *http.Request, ev
 	}
 }
 
-// trustsTrace reports whether a trusted proxy wrote the traceparent header. Only the operator can know that: most proxies pass on
-// their client's header. The client's address proves nothing, because a proxy may omit it or pass on a forged one.
+// trustsTrace reports whether a trusted proxy generated the traceparent header. The operator must enable this
+// explicitly, because most proxies forward the client's header. The client address that a proxy reports is not
+// considered, because the proxy may omit it or forward a forged one.
 func (a *server) trustsTrace(r *http.Request) bool {
 	peer, err := netip.ParseAddrPort(r.RemoteAddr)
 	return err == nil && a.TrustForwardedTraces &&

@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	// Every ratio above 0 samples this trace id, so a caller who could choose it could force sampling.
+	// Every sampling ratio above 0 samples this trace ID, so a caller who could choose the ID could force sampling.
 	callerTrace = "0123456789abcdef0000000000000001"
 	callerSpan  = "0123456789abcdef"
 
@@ -35,7 +35,7 @@ type tracedRequest struct {
 	config         telemetry.TraceConfig
 }
 
-// send returns the exported spans, the log and the response's request id.
+// send sends the request and returns the exported spans, the log output and the request ID from the response.
 func (r tracedRequest) send(t *testing.T) (spans []byte, log, requestID string) {
 	t.Helper()
 	r.config.File = t.TempDir() + "/spans"

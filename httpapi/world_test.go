@@ -29,18 +29,19 @@ import (
 	"domicile/internal/egress/egresstest"
 )
 
-// testIdentity is whose ledger a world has.
+// testIdentity identifies the region and the cluster of a testEnv's ledger.
 var testIdentity = state.Identity{Region: admintest.Identity.Region, Cluster: admintest.Identity.Cluster}
 
-// testEnv is a region of two nodes over a ledger in memory, behind one address. Everything is https, as in production, unless it is in
-// development. Who comes to it has a view of their own: an operator an office, an identity provider's people a tenant, a buyer a shop.
+// testEnv is a region with two nodes that share an in-memory ledger and a single address. It uses HTTPS, as in
+// production, unless it is in development mode. Other test types, such as adminEnv and tenant, add helpers for a
+// particular kind of caller.
 type testEnv struct {
 	t           testing.TB
 	ledger      *fsmtest.Ledger
 	cluster     *admintest.FakeCluster
 	dns         *dnstest.Server
-	parts       services.Parts // of nodes that are made from now on
-	rateLimited bool           // they count how often somebody asks
+	parts       services.Parts // dependencies for new nodes
+	rateLimited bool           // whether new nodes enforce rate limits
 	notReady    atomic.Bool
 	logs        *logBuffer
 
@@ -51,7 +52,7 @@ type testEnv struct {
 	phoneSender fakePhoneSender
 
 	nodes      []*node
-	activeNode atomic.Int64 // which node answers
+	activeNode atomic.Int64 // index of the node that serves requests
 }
 
 func newTestEnv(t testing.TB, dev bool) *testEnv {
@@ -63,7 +64,7 @@ func newTestEnvWithLedger(t testing.TB, ledger *fsmtest.Ledger, dev bool) *testE
 	t.Helper()
 	w := &testEnv{t: t, ledger: ledger, cluster: admintest.NewFakeCluster("us-1", "us-2", "us-3"), dns: dnstest.New(t), logs: &logBuffer{}, roots: x509.NewCertPool()}
 	w.server = httptest.NewUnstartedServer(http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
-		i := w.activeNode.Load() // before the nodes are looked at: they were set before it was
+		i := w.activeNode.Load() // must be loaded before w.nodes is read, because w.nodes is written first
 		w.nodes[i].ServeHTTP(rw, r)
 	}))
 	if dev {
@@ -89,13 +90,13 @@ func newTestEnvWithLedger(t testing.TB, ledger *fsmtest.Ledger, dev bool) *testE
 	return w
 }
 
-// setPublicURLs says where nodes that are made from now on, and their sign-in page, say that they are.
+// setPublicURLs sets the region URL and the origin of the sign-in page for nodes that are created afterward.
 func (w *testEnv) setPublicURLs(url, login string) {
 	w.parts.Region.URL, w.parts.Region.LoginURL = url, login+"/login"
 	w.parts.Regions[0] = w.parts.Region
 }
 
-// replaceNodes replaces all nodes by so many new ones, of the parts as they are now.
+// replaceNodes replaces all nodes with n new ones, which are built from the current w.parts.
 func (w *testEnv) replaceNodes(n int) {
 	w.nodes = nil
 	for range n {
@@ -104,7 +105,7 @@ func (w *testEnv) replaceNodes(n int) {
 	w.activeNode.Store(0)
 }
 
-// node is one of a world: its own services over the shared ledger, made when somebody first needs them.
+// node is a node of a testEnv. It has its own services on top of the shared ledger, and creates them on first use.
 type node struct {
 	parts       services.Parts
 	rateLimited bool
@@ -126,7 +127,7 @@ func (n *node) services() *services.Services {
 	n.once.Do(func() {
 		var err error
 		if n.svc, err = services.New(n.parts); err != nil {
-			panic(err) // the parts are a test's
+			panic(err) // the test supplied invalid dependencies
 		}
 		if !n.rateLimited {
 			n.svc.HTTP.Limiter = nil
@@ -143,14 +144,15 @@ func (n *node) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	n.handler.ServeHTTP(w, r)
 }
 
-// reply is an answer, read.
+// reply is an HTTP response whose body has been read.
 type reply struct {
 	status int
 	header http.Header
 	body   string
 }
 
-// newRequest makes a request of the world's own address, or of another one. The header comes as names and values; the last of a name counts.
+// newRequest builds a request. A target that starts with a slash is relative to the test server. Headers are given as
+// name-value pairs, and the last value for a name wins.
 func (w *testEnv) newRequest(method, target, body string, header ...string) *http.Request {
 	w.t.Helper()
 	if strings.HasPrefix(target, "/") {
@@ -168,7 +170,7 @@ func (w *testEnv) newRequest(method, target, body string, header ...string) *htt
 	return r
 }
 
-// roundTrip sends a request by a client and reads the answer.
+// roundTrip sends r with the given function and reads the response.
 func (w *testEnv) roundTrip(send func(*http.Request) (*http.Response, error), r *http.Request) reply {
 	w.t.Helper()
 	resp, err := send(r)
@@ -183,13 +185,13 @@ func (w *testEnv) roundTrip(send func(*http.Request) (*http.Response, error), r 
 	return reply{resp.StatusCode, resp.Header, string(body)}
 }
 
-// send is a request of a machine, to the node that has its turn.
+// send sends a request without cookies to the active node, as an API client would.
 func (w *testEnv) send(method, target, contentType, body string, header ...string) reply {
 	w.t.Helper()
 	return w.roundTrip(w.server.Client().Do, w.newRequest(method, target, body, append([]string{"Content-Type", contentType}, header...)...))
 }
 
-// logBuffer keeps log lines.
+// logBuffer collects log output. It is safe for concurrent use.
 type logBuffer struct {
 	mu   sync.Mutex
 	text bytes.Buffer
@@ -207,7 +209,7 @@ func (l *logBuffer) String() string {
 	return l.text.String()
 }
 
-// last returns the newest line with this message.
+// last returns the most recent log entry with the given message, or nil if there is none.
 func (l *logBuffer) last(message string) map[string]any {
 	lines := strings.Split(strings.TrimSpace(l.String()), "\n")
 	for _, line := range slices.Backward(lines) {

@@ -18,7 +18,7 @@ import (
 	"domicile/mail/mailtest"
 )
 
-// relay is a mail server that talks to nobody who is called localhost, as Google's relay.
+// relay is a mail server that rejects clients that identify themselves as localhost, as Google's relay does.
 type relay struct {
 	smtp.Backend
 	mu    sync.Mutex
@@ -35,7 +35,7 @@ func (r *relay) NewSession(c *smtp.Conn) (smtp.Session, error) {
 	return r.Backend.NewSession(c)
 }
 
-// The mail server hears our own name from the first line on, also before TLS.
+// Every EHLO contains the sender's domain, including the one before STARTTLS.
 func TestSend_usesSenderDomainInEHLO(t *testing.T) {
 	settings, pool := newTLSConfig()
 	for _, mode := range []mail.Security{mail.StartTLS, mail.Implicit, mail.None} {
@@ -53,7 +53,7 @@ func TestSend_usesSenderDomainInEHLO(t *testing.T) {
 	}
 }
 
-// An error about the sender or a quota is temporary; one about the recipient is permanent.
+// An error about the sender or a quota does not permanently reject the email, but an error about the recipient does.
 func TestSend_classifiesEnhancedStatusCodes(t *testing.T) {
 	for _, c := range []struct {
 		code     int
@@ -85,7 +85,8 @@ func TestSend_classifiesEnhancedStatusCodes(t *testing.T) {
 	}
 }
 
-// Tokens come from the configured endpoint, are used until shortly before they expire, and are fetched again after a refusal.
+// Tokens come from the configured endpoint. They are reused until shortly before they expire, and are fetched again
+// after the server rejects one.
 func TestSend_cachesAndRenewsOAuthTokens(t *testing.T) {
 	settings, pool := newTLSConfig()
 	issued, lifetime := 0, 3600
@@ -147,7 +148,7 @@ func TestSend_cachesAndRenewsOAuthTokens(t *testing.T) {
 	}
 }
 
-// A server that rejects the announced size still accepts other letters.
+// A server that rejects the declared size of one email still accepts other emails.
 func TestSend_sizeLimitRejectsOnlyThatEmail(t *testing.T) {
 	server := new(mailtest.Sink).Server()
 	server.MaxMessageBytes = 100

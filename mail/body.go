@@ -9,15 +9,16 @@ import (
 	"domicile/internal/ui"
 )
 
-// frame is the layout that all letters share.
+// frame holds the branding that surrounds the content of every email.
 type frame struct {
 	*ui.Brand
-	Region string // its name
+	Region string // display name of the region
 }
 
-// Picture returns the logo for letters in its display size, or nil. Few mail programs show SVG, and some ignore sizes in styles.
+// Picture returns the logo scaled to its display size, or nil if the email has no logo. Few email clients support SVG,
+// and some ignore sizes that are set in CSS.
 func (f *frame) Picture() *ui.Logo {
-	const maxHeight, maxWidth = 40, 220 // pixels at most
+	const maxHeight, maxWidth = 40, 220 // in pixels
 	logo := f.Logo
 	if !f.Own || logo.Width == 0 || logo.Height == 0 {
 		return nil
@@ -27,8 +28,8 @@ func (f *frame) Picture() *ui.Logo {
 	return &logo
 }
 
-// htmlSource is the HTML of a letter. Its styles stand where they count, because mail programs read no style sheets; it sets no colours but the
-// button's, so that each mail program can show it in its own, dark ones too.
+// htmlSource is the HTML template for emails. Its styles are inline, because email clients ignore style sheets. It sets
+// colors only for the button, so that clients can apply their own theme, including dark mode.
 //
 //go:embed letter.html
 var htmlSource string
@@ -37,10 +38,10 @@ var htmlTemplate = template.Must(template.New("letter").Funcs(template.FuncMap{
 	"line": singleLine, "logo": func() template.URL { return "cid:" + logoID },
 }).Parse(htmlSource))
 
-// singleLine is a text as the body has it.
+// singleLine returns text as one line that is safe to include in the body.
 func singleLine(text string) string { return sanitizeLine(text, len(text)) }
 
-// renderHTML returns the letter as HTML.
+// renderHTML returns the message as HTML.
 func (m *Message) renderHTML(f *frame) (string, error) {
 	var text strings.Builder
 	err := htmlTemplate.Execute(&text, struct {
@@ -52,11 +53,11 @@ func (m *Message) renderHTML(f *frame) (string, error) {
 	return text.String(), err
 }
 
-// renderText returns the letter as plain text.
+// renderText returns the message as plain text.
 func (m *Message) renderText(f *frame) string {
 	var text strings.Builder
 	m.writeContent(&text)
-	text.WriteString("\n-- \n") // mail programs show what follows in small print, and leave it out of answers
+	text.WriteString("\n-- \n") // signature separator: clients de-emphasize what follows and omit it from replies
 	for _, entry := range append(m.footer(f), f.Support) {
 		if entry != "" {
 			fmt.Fprintln(&text, singleLine(entry))
@@ -65,7 +66,7 @@ func (m *Message) renderText(f *frame) string {
 	return text.String()
 }
 
-// String returns the letter's own text, without the frame.
+// String returns the content of the message as plain text, without the footer.
 func (m *Message) String() string {
 	var text strings.Builder
 	m.writeContent(&text)
@@ -102,7 +103,7 @@ func (m *Message) greeting() string {
 	return m.Language.Text("Hello %s,", singleLine(m.Name))
 }
 
-// footer says why the letter came, and from where.
+// footer returns the footer lines, which explain why the email was sent and by whom.
 func (m *Message) footer(f *frame) []string {
 	from := f.Name
 	if f.Region != "" {

@@ -17,7 +17,7 @@ import (
 	"domicile/mail/mailtest"
 )
 
-// A letter has the brand of its organization: the name as text wherever it stands, and the logo within it.
+// An email uses its organization's brand. The name is escaped wherever it appears, and the logo is embedded.
 func TestSend_usesOrganizationBrand(t *testing.T) {
 	var file bytes.Buffer
 	if err := png.Encode(&file, image.NewGray(image.Rect(0, 0, 400, 100))); err != nil {

@@ -1,5 +1,6 @@
-// Package mail composes mails, as text and HTML, and sends them to one mail server by SMTP: with STARTTLS or TLS,
-// authentication, and a time limit for each step.
-// It never sends a password in clear text, never lets the text of a mail reach the headers or the SMTP dialogue, and never
-// quotes the server's responses in errors, because they may contain names.
+// Package mail composes emails as plain text and HTML, and sends them to a single SMTP server. It supports STARTTLS,
+// implicit TLS and authentication, and applies a timeout to each step.
+//
+// It never sends a password unencrypted, and never lets message content inject headers or SMTP commands. Its errors
+// never quote the server's responses, which may contain names.
 package mail

@@ -11,19 +11,24 @@ import (
 	"domicile/fsm/directory"
 )
 
-// The errors of Send that are about the letter. Any other error is a temporary failure of the mail server, and affects all letters.
+// Errors that Send can return. Any other error from Send is a temporary failure of the mail server that affects all
+// emails.
 var (
-	// ErrRejected: the mail server permanently refuses the letter.
+	// ErrRejected means that the mail server permanently rejected this email.
 	ErrRejected error = directory.Errorf(directory.KindInvalid, "", "the letter was refused")
-	// ErrDenied: the mail server refuses all our letters until the configuration is changed on either side, such as the password.
+	// ErrDenied means that the mail server will reject all emails until the configuration changes on either side, for
+	// example because the password is wrong.
 	ErrDenied error = directory.Errorf(directory.KindForbidden, "", "it does not serve us")
-	// ErrDeferred: the mail server defers this letter, as with greylisting or a full mailbox. Others can be sent.
+	// ErrDeferred means that the mail server deferred this email, for example because of greylisting or a full mailbox.
+	// Other emails can still be sent.
 	ErrDeferred = errors.New("the letter has to come again")
-	// ErrUnconfirmed: the mail server received the letter but did not confirm it. It may arrive twice if it is sent again.
+	// ErrUnconfirmed means that the email was transmitted, but the mail server did not confirm it. If it is sent again,
+	// it may arrive twice.
 	ErrUnconfirmed = errors.New("the mail server did not say whether it takes the letter")
 )
 
-// serverError is an error that is not about the letter. From the server's response it keeps only the codes.
+// serverError wraps an error that affects all emails rather than one. It keeps only the status codes of the server's
+// response.
 func serverError(step string, err error) error {
 	reply, ok := errors.AsType[*smtp.SMTPError](err)
 	switch {
@@ -35,8 +40,8 @@ func serverError(step string, err error) error {
 	return fmt.Errorf("%s: the mail server answers %s: %w", step, formatCodes(reply), ErrDenied)
 }
 
-// classifyError returns the mail server's decision about the letter: nil if it was accepted, or trouble if the response is not about the
-// letter.
+// classifyError converts the result of an SMTP command to one of the errors of Send. It returns nil if err is nil, and
+// a serverError if the failure is not specific to this email.
 func classifyError(step string, err error) error {
 	reply, ok := errors.AsType[*smtp.SMTPError](err)
 	switch {
@@ -54,7 +59,8 @@ func classifyError(step string, err error) error {
 	return fmt.Errorf("%s: %w: the mail server answers %s", step, ErrDeferred, formatCodes(reply))
 }
 
-// classifyMailFromError classifies a failure of MAIL FROM. It affects all letters, unless the server rejects the announced size (RFC 1870 §6.1).
+// classifyMailFromError classifies a failure of MAIL FROM. Such a failure affects all emails, unless the server
+// rejected the declared message size (RFC 1870 §6.1).
 func classifyMailFromError(err error) error {
 	reply, ok := errors.AsType[*smtp.SMTPError](err)
 	if ok && reply.Code == codeTooLarge && (reply.EnhancedCode[0] <= 0 || slices.Contains(sizeCodes, reply.EnhancedCode)) {
@@ -63,7 +69,7 @@ func classifyMailFromError(err error) error {
 	return serverError("name the sender", err)
 }
 
-// sizeCodes say that a message is too large for the system, or for the mailbox (RFC 3463).
+// sizeCodes are the enhanced status codes for a message that is too large for the system or the mailbox (RFC 3463).
 var sizeCodes = []smtp.EnhancedCode{{5, 3, 4}, {5, 2, 3}}
 
 const (
@@ -71,20 +77,21 @@ const (
 	codeAuthRequired = 530 // RFC 4954 §6
 	codeClosing      = 421 // RFC 5321 §4.2.3
 	codeNoStorage    = 452
-	subjectSystem    = 3 // the subject of an enhanced code (RFC 3463 §3.4)
-	subjectPolicy    = 7 // likewise (§3.8)
+	subjectSystem    = 3 // enhanced status code subject (RFC 3463 §3.4)
+	subjectPolicy    = 7 // enhanced status code subject (RFC 3463 §3.8)
 )
 
-// isSenderError reports whether a permanent-looking refusal is about the sender or a quota, not the letter, which will be accepted later. The codes
-// are from RFC 3463, and those by which Google and Microsoft report an exhausted quota.
+// isSenderError reports whether a permanent error code refers to the sender or to a quota rather than to the email,
+// which may therefore be accepted later. It covers codes from RFC 3463, and the codes that Google and Microsoft use for
+// an exhausted quota.
 func isSenderError(e smtp.EnhancedCode) bool {
 	switch e[1] {
 	case 1:
-		return e[2] == 7 || e[2] == 8 || e[2] == 90 // the sender's address; Microsoft's daily limit
+		return e[2] == 7 || e[2] == 8 || e[2] == 90 // bad sender address, or Microsoft's daily limit
 	case 2:
-		return e[2] == 252 // we may not send in this name
+		return e[2] == 252 // not allowed to send from this address
 	case subjectSystem:
-		return e[2] == 2 // it takes nothing now
+		return e[2] == 2 // the system is not accepting messages
 	case 4:
 		return e[2] == 5 // Google's daily limit
 	case subjectPolicy:
@@ -93,16 +100,17 @@ func isSenderError(e smtp.EnhancedCode) bool {
 	return false
 }
 
-// isAmbiguousPolicyError reports whether a refusal may be about us or about this recipient. The letter is then deferred without delaying others.
+// isAmbiguousPolicyError reports whether a rejection could refer to either the sender or this recipient. Such an email
+// is deferred without delaying other emails.
 func isAmbiguousPolicyError(e smtp.EnhancedCode) bool { return e[1] == subjectPolicy && e[2] <= 1 }
 
-// isRecipientPolicyError reports whether a refusal comes from the recipient's policy: a list or mailbox that accepts only some senders, or has a new
-// owner.
+// isRecipientPolicyError reports whether a rejection is due to the recipient's policy, such as a list or mailbox that
+// accepts only certain senders or has changed owners.
 func isRecipientPolicyError(e smtp.EnhancedCode) bool {
 	return e[2] == 2 || e[2] == 17 || e[2] == 18 || e[2] >= 100 && e[2] < 200
 }
 
-// isSystemError reports whether a temporary refusal affects the whole server.
+// isSystemError reports whether a temporary error affects the whole server.
 func isSystemError(reply *smtp.SMTPError) bool {
 	if e := reply.EnhancedCode; e[0] > 0 && reply.Code != codeClosing {
 		return e[1] == subjectSystem

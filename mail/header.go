@@ -8,13 +8,14 @@ import (
 )
 
 const (
-	maxLine = 76 // octets of a header line, where it has a space to be folded at (RFC 5322 §2.1.1, RFC 2047 §2)
-	maxWord = 60 // octets of a word that needs no encoding to be folded
-	// wordBytes is how much text an encoded word holds, in base64: the first one fits on a line with "Subject: ".
+	maxLine = 76 // octets in a foldable header line (RFC 5322 §2.1.1, RFC 2047 §2)
+	maxWord = 60 // octets in a word; longer words are encoded so that they can be folded
+	// wordBytes is the number of input bytes in one base64 encoded-word. It is small enough for the first word to fit
+	// on the line with "Subject: ".
 	wordBytes = 39
 )
 
-// foldHeader returns a header field, on as many lines as it needs. Its value holds no line ends.
+// foldHeader formats a header field, folded onto as many lines as needed. The value must not contain line breaks.
 func foldHeader(name, value string) string {
 	var field strings.Builder
 	words := strings.Split(value, " ")
@@ -29,8 +30,8 @@ func foldHeader(name, value string) string {
 	return field.String() + line + "\r\n"
 }
 
-// encodeText encodes a text for a header. Text that is not plain becomes encoded words, each of whole characters; the spaces between
-// them are not part of the text.
+// encodeText encodes text for use in a header. Text that is not plain is split into encoded-words at character
+// boundaries. Decoders ignore the spaces between these words.
 func encodeText(text string) string {
 	if isPlain(text) {
 		return text
@@ -51,8 +52,8 @@ func encodeText(text string) string {
 	return strings.Join(words, " ")
 }
 
-// isPlain reports whether a text reads the same without encoding, and can be folded. What somebody typed may look like an
-// encoded word.
+// isPlain reports whether text can be used in a header and folded without encoding. User input that looks like an
+// encoded-word must be encoded too.
 func isPlain(text string) bool {
 	for word := range strings.SplitSeq(text, " ") {
 		if len(word) > maxWord {
@@ -62,7 +63,7 @@ func isPlain(text string) bool {
 	return isASCII(text) && !strings.Contains(text, "=?")
 }
 
-// encodeAddress returns an address with its display name.
+// encodeAddress formats an address and its display name for use in a header.
 func encodeAddress(a *mail.Address) string {
 	if isPlain(a.Name) {
 		return a.String()

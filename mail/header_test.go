@@ -11,7 +11,8 @@ import (
 	"domicile/internal/ui"
 )
 
-// readHeaders composes a letter and returns its headers as its receiver reads them. Each line is within the bounds.
+// readHeaders composes an email, and returns the sender name and subject as a recipient would decode them. It also
+// checks that every header line is well formed and within the length limit.
 func readHeaders(t *testing.T, name, subject string) (readName, readSubject string) {
 	t.Helper()
 	l := Message{ID: "a", To: "a@b.example", Subject: subject, Language: ui.New().Languages()[0], Text: []string{"x"}}
@@ -24,7 +25,7 @@ func readHeaders(t *testing.T, name, subject string) (readName, readSubject stri
 		if len(line) > maxLine || strings.TrimSpace(line) == "" || strings.ContainsAny(line, "\r\n") || !isASCII(line) {
 			t.Errorf("a line of %d octets: %q", len(line), line)
 		}
-		for word := range strings.FieldsSeq(line) { // each is read alone (RFC 2047 §5)
+		for word := range strings.FieldsSeq(line) { // each word must decode on its own (RFC 2047 §5)
 			text, err := new(mime.WordDecoder).Decode(word)
 			if err == nil && !utf8.ValidString(text) {
 				t.Errorf("%q ends within a character", word)
@@ -46,7 +47,7 @@ func readHeaders(t *testing.T, name, subject string) (readName, readSubject stri
 	return from[0].Name, text
 }
 
-// Whatever an organization is called, the headers are folded and read as they were meant.
+// Headers are folded, and decode to the original text for any organization name.
 func TestMessage_headersAreFolded(t *testing.T) {
 	for name, text := range map[string]string{
 		"short":              "Acme",
@@ -67,7 +68,7 @@ func TestMessage_headersAreFolded(t *testing.T) {
 	}
 }
 
-// FuzzLetter_headers: every text comes through in lines of a bounded length.
+// FuzzLetter_headers checks that any subject survives encoding, and that header lines stay within the length limit.
 func FuzzLetter_headers(f *testing.F) {
 	f.Add("Break-glass access to 株式会社")
 	f.Add("  a  " + strings.Repeat("b ", 100) + strings.Repeat("c", 100))

@@ -12,37 +12,39 @@ import (
 	"domicile/internal/ui"
 )
 
-// Message is one mail to one person. It is sent as text and as HTML; both have its parts in order, and omit empty ones. Each text may be
-// untrusted, such as a name that a user chose: it always stays on one line.
+// Message is an email to a single recipient. It is sent as both plain text and HTML, with the parts in the order of the
+// fields and empty parts omitted. Every string may contain untrusted input, such as a user's name, and is always
+// rendered on a single line.
 type Message struct {
-	// ID becomes the left side of the Message-ID. A letter that is sent again has the ID that it had, so that mail programs
-	// show it once. Letters, digits, '.' and '-' only.
+	// ID is the part of the Message-ID before the @. A retry must use the same ID, so that email clients show the
+	// message only once. It may contain only letters, digits, '.' and '-'.
 	ID       string
-	To       string       // an address without a name
-	Language *ui.Language // of all the texts
+	To       string       // address without a display name
+	Language *ui.Language // language of the content
 	Subject  string
 
-	Organization directory.OrganizationID // whose brand it has; empty: the region's
+	Organization directory.OrganizationID // selects the brand; empty for the region's brand
 
-	Name   string   // of the recipient, for the greeting
-	Text   []string // paragraphs: what happened, and what to do
-	Code   string   // to be typed somewhere
+	Name   string   // recipient's name, for the greeting
+	Text   []string // paragraphs that explain what happened and what to do
+	Code   string   // a code for the recipient to enter
 	Facts  []Fact
 	Button Button
-	After  []string // paragraphs of secondary importance
-	Why    string   // the person gets this mail
+	After  []string // less important paragraphs, shown after the button
+	Why    string   // why the recipient is getting this email
 }
 
-// Fact is a line with a title, such as a role or a date.
+// Fact is a labeled value, such as a role or a date.
 type Fact struct{ Title, Text string }
 
-// Button leads to a page for people.
+// Button is a link to a web page.
 type Button struct{ Title, URL string }
 
-// maxSubject bounds a subject, in characters. The longest name of an organization leaves room for a sentence around it.
+// maxSubject is the maximum length of a subject, in characters. It leaves room for a sentence around the longest
+// organization name.
 const maxSubject = 400
 
-// compose returns the message in the form of RFC 5322. to is checked by the caller.
+// compose formats the message according to RFC 5322. The caller must have validated the address to.
 func (m *Message) compose(from *mail.Address, to string, date time.Time, f *frame) ([]byte, error) {
 	if m.ID == "" || strings.Trim(m.ID, idCharacters) != "" {
 		return nil, fmt.Errorf("%q cannot be part of a Message-ID", m.ID)
@@ -69,16 +71,17 @@ func (m *Message) compose(from *mail.Address, to string, date time.Time, f *fram
 	if logo := f.Picture(); logo != nil {
 		html = withLogo(html, logo)
 	}
-	message.WriteString(joinParts(boundary, textPart("text/plain", m.renderText(f)), html)) // the best is last (RFC 2046 §5.1.4)
+	message.WriteString(joinParts(boundary, textPart("text/plain", m.renderText(f)), html)) // the preferred format comes last (RFC 2046 §5.1.4)
 	return message.Bytes(), nil
 }
 
 const idCharacters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-"
 
-// sanitizeLine returns at most n characters of a text on one line.
+// sanitizeLine returns the first n characters of text, with line breaks and other control characters replaced by
+// spaces.
 func sanitizeLine(text string, n int) string {
 	var line strings.Builder
-	for _, c := range text { // what is not UTF-8 comes as U+FFFD
+	for _, c := range text { // invalid UTF-8 is decoded as U+FFFD
 		if n--; n < 0 {
 			break
 		}
@@ -90,15 +93,18 @@ func sanitizeLine(text string, n int) string {
 	return line.String()
 }
 
-// isBidiControl reports whether a character changes the direction of the following text: a name must not reverse our text around it.
+// isBidiControl reports whether c changes the direction of the text that follows. Such characters are replaced, so that
+// a name cannot reverse the surrounding text.
 func isBidiControl(c rune) bool {
 	return c >= '\u202a' && c <= '\u202e' || c >= '\u2066' && c <= '\u2069'
 }
 
-// maxAddress is above what SMTP has to carry: 64 octets before the @ and 255 after it (RFC 5321 §4.5.3.1).
+// maxAddress is the longest address that SMTP must support: 64 octets before the @ and 255 after it (RFC 5321
+// §4.5.3.1).
 const maxAddress = 320
 
-// ParseAddress reads one bare address that is safe in an SMTP command: no name, no white space, no brackets.
+// ParseAddress parses a single bare address that is safe to use in an SMTP command. It rejects display names, white
+// space and angle brackets.
 func ParseAddress(address string) (string, error) {
 	parsed, err := mail.ParseAddress(address)
 	if err != nil || parsed.Address != address || len(address) > maxAddress || strings.ContainsFunc(address, isUnsafeInAddress) ||

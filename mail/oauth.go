@@ -15,22 +15,23 @@ import (
 	"domicile/internal/seal"
 )
 
-// OAuth gets access tokens for the mail server with client credentials (RFC 6749 §4.4). It is safe for concurrent use.
+// OAuth obtains access tokens for the mail server with the client credentials grant (RFC 6749 §4.4). It is safe for
+// concurrent use.
 type OAuth struct {
 	TokenURL string
 	ClientID string
 	Secret   seal.Secret
-	Scope    string       // empty: none is asked for
-	HTTP     *http.Client // the way to TokenURL
+	Scope    string       // optional
+	HTTP     *http.Client // client for requests to TokenURL
 
 	mu    sync.Mutex
 	token *oauth2.Token
 }
 
-// renewBefore is how long before its end a token is replaced.
+// renewBefore is how long before its expiration a token is renewed.
 const renewBefore = 5 * time.Minute
 
-// accessToken returns a token that is not about to expire.
+// accessToken returns the cached token, or fetches a new one if it is about to expire.
 func (o *OAuth) accessToken(ctx context.Context, now time.Time) (string, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -42,7 +43,7 @@ func (o *OAuth) accessToken(ctx context.Context, now time.Time) (string, error) 
 		credentials.Scopes = []string{o.Scope}
 	}
 	token, err := credentials.Token(context.WithValue(ctx, oauth2.HTTPClient, o.HTTP))
-	if tokenErr, ok := errors.AsType[*oauth2.RetrieveError](err); ok && tokenErr.Response != nil { // its text contains the response
+	if tokenErr, ok := errors.AsType[*oauth2.RetrieveError](err); ok && tokenErr.Response != nil { // the error's message would quote the response
 		return "", fmt.Errorf("get a token for the mail server: the answer was %d %q", tokenErr.Response.StatusCode, tokenErr.ErrorCode)
 	} else if err != nil {
 		return "", fmt.Errorf("get a token for the mail server: %w", err)
@@ -58,14 +59,14 @@ func (o *OAuth) authenticate(ctx context.Context, client *smtp.Client, username 
 	}
 	if err := client.Auth(xoauth2{username, token}); err != nil {
 		o.mu.Lock()
-		o.token = nil // it may have been revoked
+		o.token = nil // the token may have been revoked
 		o.mu.Unlock()
 		return serverError("authenticate at the mail server", err)
 	}
 	return nil
 }
 
-// xoauth2 is the SASL mechanism of that name. It predates OAUTHBEARER, and Microsoft and Google still require it.
+// xoauth2 implements the XOAUTH2 SASL mechanism. It predates OAUTHBEARER, and Microsoft and Google still require it.
 type xoauth2 struct{ username, token string }
 
 // Start implements sasl.Client.
@@ -73,5 +74,6 @@ func (x xoauth2) Start() (mechanism string, response []byte, err error) {
 	return "XOAUTH2", []byte("user=" + x.username + "\x01auth=Bearer " + x.token + "\x01\x01"), nil
 }
 
-// Next implements sasl.Client: a challenge has the reason of a refusal, which follows an empty answer.
+// Next implements sasl.Client. The server sends a challenge only to explain a failure, and expects an empty response
+// before it returns the error.
 func (xoauth2) Next([]byte) ([]byte, error) { return []byte{}, nil }

@@ -14,7 +14,8 @@ import (
 	"domicile/internal/ui"
 )
 
-// serveSlowly is a mail server at the other end of a pipe that takes its time for each answer; the message is the last to be answered.
+// serveSlowly runs a mail server on conn that delays each response. The keys of delays are SMTP commands, "greeting",
+// and "message" for the response to the message data.
 func serveSlowly(conn net.Conn, delays map[string]time.Duration) {
 	defer conn.Close()
 	lines := bufio.NewScanner(conn)
@@ -40,7 +41,7 @@ func serveSlowly(conn net.Conn, delays map[string]time.Duration) {
 	}
 }
 
-// A mail server has as long as RFC 5321 §4.5.3.2 gives it, at each step, and no longer than somewhat more.
+// At each step, Send waits as long as RFC 5321 §4.5.3.2 requires, but not much longer.
 func TestSend_followsRFCTimeouts(t *testing.T) {
 	for name, tc := range map[string]struct {
 		delays map[string]time.Duration
@@ -72,7 +73,7 @@ func TestSend_followsRFCTimeouts(t *testing.T) {
 				if took := time.Since(began); took > 30*time.Minute {
 					t.Errorf("it waited %v", took)
 				}
-				time.Sleep(2 * time.Hour) // the server's end
+				time.Sleep(2 * time.Hour) // let the server goroutine finish
 			})
 		})
 	}

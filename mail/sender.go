@@ -22,54 +22,57 @@ import (
 // Security is how the connection to the mail server is protected.
 type Security string
 
-// The ways; the zero value is none of them.
+// The supported security modes. The zero value is not valid.
 const (
-	StartTLS Security = "starttls" // RFC 3207: in clear until both agree on TLS; a server that does not offer it is refused
-	Implicit Security = "implicit" // RFC 8314: TLS from the first byte
-	None     Security = "none"     // in clear, for a server on this machine or in this network
+	StartTLS Security = "starttls" // upgrade to TLS (RFC 3207); fails if the server does not offer it
+	Implicit Security = "implicit" // TLS from the start of the connection (RFC 8314)
+	None     Security = "none"     // unencrypted, for a server on the same host or local network
 )
 
-// Valid reports whether s is one of the ways.
+// Valid reports whether s is a supported security mode.
 func (s Security) Valid() bool { return s == StartTLS || s == Implicit || s == None }
 
-// Config names the mail server and the sender.
+// Config configures a Sender.
 type Config struct {
 	Server   string // host:port
 	Security Security
-	From     string // "Domicile <no-reply@example.com>"; without a name it has the brand's, and an organization's brand comes first
-	Region   string // its name, for people; empty: letters name none
-	Username string // empty: no authentication
+	From     string // such as "Domicile <no-reply@example.com>"; the name defaults to the brand's, and an organization's own brand overrides it
+	Region   string // display name of the region; optional
+	Username string // empty to skip authentication
 	Password seal.Secret
-	OAuth    *OAuth         // authenticates instead of the password; may be nil
-	RootCAs  *x509.CertPool // nil: the system's
+	OAuth    *OAuth         // if not nil, used instead of Password
+	RootCAs  *x509.CertPool // nil to use the system roots
 	Now      func() time.Time
 
-	// Brand returns an organization's current brand, or the region's without an organization; nil: ui.Domicile.
+	// Brand returns an organization's current brand, or the region's brand if organization is empty. If Brand is nil,
+	// ui.Domicile is used.
 	Brand func(ctx context.Context, organization string) *ui.Brand
 }
 
-// MaxConnections bounds how many connections a Sender has at one time. Mail servers allow a client few: Microsoft 365, for one, three.
+// MaxConnections limits the concurrent connections of a Sender. Mail servers allow only a few per client; Microsoft
+// 365, for example, allows three.
 const MaxConnections = 2
 
-// Timeouts for the steps that the SMTP client's defaults do not cover; those are five minutes for a response, and twelve for the
-// response to the whole message (RFC 5321 §4.5.3.2). A shorter timeout would send accepted mails twice.
+// Timeouts for the steps that the SMTP client's defaults do not cover. The defaults are five minutes for a response,
+// and twelve for the response to the complete message (RFC 5321 §4.5.3.2). Shorter timeouts could cause accepted emails
+// to be sent twice.
 const (
 	dialTimeout     = 30 * time.Second
 	greetingTimeout = 5 * time.Minute
-	dataTimeout     = 3 * time.Minute // for it to take what is sent
+	dataTimeout     = 3 * time.Minute // for writing the message data
 	quitTimeout     = 5 * time.Second
 )
 
-// Sender hands letters to the mail server, each over a connection of its own. It is safe for concurrent use.
+// Sender submits emails to the mail server, using a new connection for each. It is safe for concurrent use.
 type Sender struct {
 	config Config
 	host   string
 	from   *mail.Address
-	slots  chan struct{} // one for each connection
+	slots  chan struct{} // semaphore that limits concurrent connections
 	dial   func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
-// New checks the configuration. Nothing is dialled yet.
+// New validates the configuration and returns a Sender. It does not connect to the server.
 func New(config Config) (*Sender, error) {
 	host, _, err := net.SplitHostPort(config.Server)
 	if err != nil || host == "" {
@@ -95,8 +98,9 @@ func New(config Config) (*Sender, error) {
 	return &Sender{config: config, host: host, from: from, slots: make(chan struct{}, MaxConnections), dial: dialer.DialContext}, nil
 }
 
-// Send sends one letter. It waits for a free connection, and then for the mail server, which may take many minutes; ctx limits both.
-// errors.go describes its errors. They contain only the codes of the server's responses.
+// Send sends one email. It waits for a free connection and then for the mail server, which may take many minutes; ctx
+// limits both. Errors may wrap ErrRejected, ErrDenied, ErrDeferred or ErrUnconfirmed. They include only the status
+// codes of the server's responses.
 func (s *Sender) Send(ctx context.Context, m Message) error {
 	to, err := ParseAddress(m.To)
 	if err != nil {
@@ -142,11 +146,11 @@ func (s *Sender) deliver(ctx context.Context, to string, message []byte) error {
 		return err
 	}
 	client.CommandTimeout = quitTimeout
-	_ = client.Quit() // the letter is already accepted
+	_ = client.Quit() // the email has already been accepted
 	return nil
 }
 
-// greet sets up the secure connection. If a step hangs, the end of ctx closes conn.
+// greet sets up TLS if it is configured, and sends EHLO. If a step hangs, the caller closes conn when ctx is done.
 func (s *Sender) greet(ctx context.Context, conn net.Conn) (*smtp.Client, error) {
 	tlsConfig := &tls.Config{ServerName: s.host, MinVersion: tls.VersionTLS12, RootCAs: s.config.RootCAs}
 	var client *smtp.Client
@@ -159,7 +163,7 @@ func (s *Sender) greet(ctx context.Context, conn net.Conn) (*smtp.Client, error)
 		client = smtp.NewClient(secure)
 	case Implicit:
 		secure := tls.Client(conn, tlsConfig)
-		_ = conn.SetDeadline(time.Now().Add(greetingTimeout)) // the client sets others from here on
+		_ = conn.SetDeadline(time.Now().Add(greetingTimeout)) // the SMTP client sets its own deadlines later
 		if err := secure.HandshakeContext(ctx); err != nil {
 			return nil, fmt.Errorf("start TLS with the mail server: %w", err)
 		}
@@ -190,7 +194,7 @@ func (s *Sender) authenticate(ctx context.Context, client *smtp.Client) error {
 	return nil
 }
 
-// submit is one mail transaction (RFC 5321 §3.3).
+// submit performs one mail transaction (RFC 5321 §3.3).
 func (s *Sender) submit(client *smtp.Client, conn net.Conn, to string, message []byte) error {
 	options := &smtp.MailOptions{Size: int64(len(message)), UTF8: !isASCII(to)}
 	if supported, _ := client.Extension("SMTPUTF8"); options.UTF8 && !supported {
@@ -206,7 +210,7 @@ func (s *Sender) submit(client *smtp.Client, conn net.Conn, to string, message [
 	if err != nil {
 		return classifyError("hand over the letter", err)
 	}
-	_ = conn.SetDeadline(time.Now().Add(dataTimeout)) // until the client waits for the answer
+	_ = conn.SetDeadline(time.Now().Add(dataTimeout)) // applies until the client starts waiting for the response
 	if _, err := body.Write(message); err != nil {
 		return serverError("hand over the letter", err)
 	}

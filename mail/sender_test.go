@@ -36,7 +36,8 @@ func testMessage() mail.Message {
 	}
 }
 
-// newTLSConfig returns a certificate for example.com and 127.0.0.1, and the pool that trusts it.
+// newTLSConfig returns a TLS configuration with a certificate for example.com and 127.0.0.1, and a pool that trusts the
+// certificate.
 func newTLSConfig() (*tls.Config, *x509.CertPool) {
 	server := httptest.NewUnstartedServer(nil)
 	server.StartTLS()
@@ -59,7 +60,7 @@ func serve(t *testing.T, server *smtp.Server, implicit bool) string {
 	}
 	done := make(chan error, 1)
 	go func() { done <- server.Serve(listener) }()
-	t.Cleanup(func() { _ = errors.Join(server.Close(), listener.Close()); <-done }) // Serve may not have begun
+	t.Cleanup(func() { _ = errors.Join(server.Close(), listener.Close()); <-done }) // Serve may not have started yet
 	return address
 }
 
@@ -111,7 +112,7 @@ func TestSend_deliversInEachSecurityMode(t *testing.T) {
 	}
 }
 
-// Whatever a letter holds, it stays one letter to one person with the headers that it has, and each text stays a text on one line.
+// No content can add a message, a recipient or a header. Every string is escaped and stays on one line.
 func TestSend_preventsInjection(t *testing.T) {
 	sink := &mailtest.Sink{}
 	s := newSender(t, mail.Config{Security: mail.None, Server: serve(t, sink.Server(), false)})
@@ -146,7 +147,7 @@ func TestSend_preventsInjection(t *testing.T) {
 }
 
 func TestSend_rejectsInvalidAddresses(t *testing.T) {
-	s := newSender(t, mail.Config{Security: mail.None, Server: "127.0.0.1:1"}) // nobody is asked
+	s := newSender(t, mail.Config{Security: mail.None, Server: "127.0.0.1:1"}) // never contacted
 	for _, to := range []string{
 		"", "rosa", "rosa@", "@acme.example", "a@b.example, c@d.example", "Rosa <rosa@acme.example>", "rosa@acme.example\r\nDATA",
 		"<rosa@acme.example>", "rosa @acme.example", "rosa@acme.example>", "\"a\r\nb\"@acme.example", "rosa@acme.example ",
@@ -211,7 +212,7 @@ func TestSend_reportsFailuresWithoutPersonalData(t *testing.T) {
 	}
 }
 
-// closedAddress returns an address where nobody listens.
+// closedAddress returns a loopback address that nothing listens on.
 func closedAddress(t *testing.T) string {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
@@ -222,7 +223,7 @@ func closedAddress(t *testing.T) string {
 	return listener.Addr().String()
 }
 
-// A server that falls silent, at whichever step, holds nobody: the sender goes when its context ends.
+// If the server stops responding at any step, Send returns as soon as its context is done.
 func TestSend_returnsOnCancelIfServerHangs(t *testing.T) {
 	replies := []string{"220 hello\r\n", "250 hello\r\n", "250 sender\r\n", "250 recipient\r\n", "354 go on\r\n", ""}
 	for step := range replies {
@@ -281,7 +282,7 @@ func TestNew_rejectsInvalidConfig(t *testing.T) {
 	}
 }
 
-// FuzzLetter: no text makes more than one letter, another recipient or another header.
+// FuzzLetter checks that no input produces an additional email, recipient or header.
 func FuzzLetter(f *testing.F) {
 	f.Add("rosa@acme.example", "subject", "text\n.\n")
 	f.Add("a\r\n@b.example", "s\r\nBcc: x@y.example", "\r\n.\r\nQUIT\r\n")
@@ -297,21 +298,21 @@ func FuzzLetter(f *testing.F) {
 	})
 }
 
-// Each answer of the mail server is read as what it means: for this letter or for all, for now or for good.
+// Each SMTP response is classified by whether it affects one email or all, and whether it is temporary or permanent.
 func TestSend_classifiesResponses(t *testing.T) {
 	kinds := []error{mail.ErrRejected, mail.ErrDenied, mail.ErrDeferred, mail.ErrUnconfirmed}
 	for _, tc := range []struct {
 		code     int
 		enhanced smtp.EnhancedCode
-		want     error // nil: the mail server is in trouble, and that passes
+		want     error // nil for a temporary failure of the whole server
 	}{
 		{450, smtp.EnhancedCode{4, 2, 0}, mail.ErrDeferred}, // greylisting
-		{451, smtp.EnhancedCode{4, 7, 1}, mail.ErrDeferred}, // the same of others
+		{451, smtp.EnhancedCode{4, 7, 1}, mail.ErrDeferred}, // greylisting, as other servers report it
 		{452, smtp.EnhancedCode{4, 2, 2}, mail.ErrDeferred}, // a full mailbox
 		{452, smtp.EnhancedCode{4, 3, 1}, nil},              // a full disk
 		{432, smtp.EnhancedCode{4, 3, 2}, nil},              // too many connections
-		{421, smtp.EnhancedCode{4, 7, 0}, nil},              // it closes
-		{530, smtp.EnhancedCode{5, 7, 0}, mail.ErrDenied},   // it wants a password
+		{421, smtp.EnhancedCode{4, 7, 0}, nil},              // the server is closing the connection
+		{530, smtp.EnhancedCode{5, 7, 0}, mail.ErrDenied},   // authentication required
 		{550, smtp.EnhancedCode{5, 1, 1}, mail.ErrRejected},
 	} {
 		sink := &mailtest.Sink{Reject: func(string) *smtp.SMTPError {
@@ -329,7 +330,7 @@ func TestSend_classifiesResponses(t *testing.T) {
 	}
 }
 
-// However many letters come at once, the mail server meets few connections, and gets all letters.
+// Concurrent calls of Send stay within the connection limit, and all emails arrive.
 func TestSend_limitsConcurrentConnections(t *testing.T) {
 	const count = 20
 	var open, peak atomic.Int64

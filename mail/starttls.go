@@ -13,8 +13,8 @@ import (
 	"github.com/emersion/go-smtp"
 )
 
-// startTLS starts in clear text and returns the TLS connection (RFC 3207). smtp.NewClientStartTLS would introduce itself as localhost until
-// then, which some servers refuse, such as Google's relay.
+// startTLS upgrades an unencrypted SMTP connection to TLS (RFC 3207). It replaces smtp.NewClientStartTLS, which
+// identifies itself as localhost before the upgrade. Some servers, such as Google's relay, reject that name.
 func startTLS(conn net.Conn, name string, tlsConfig *tls.Config) (net.Conn, error) {
 	_ = conn.SetDeadline(time.Now().Add(greetingTimeout)) // the client sets others from here on
 	text := textproto.NewConn(conn)
@@ -35,20 +35,21 @@ func startTLS(conn net.Conn, name string, tlsConfig *tls.Config) (net.Conn, erro
 	if err != nil {
 		return nil, err
 	}
-	_, extensions, _ = strings.Cut(extensions, "\n") // the first line is its name
+	_, extensions, _ = strings.Cut(extensions, "\n") // the first line is the server's name
 	if !strings.Contains("\n"+strings.ToUpper(extensions)+"\n", "\nSTARTTLS\n") {
 		return nil, errors.New("it does not offer STARTTLS")
 	}
 	if _, err := exchange(220, "STARTTLS"); err != nil {
 		return nil, err
 	}
-	if text.R.Buffered() > 0 { // injected by a man in the middle
+	if text.R.Buffered() > 0 { // could have been injected by a man in the middle
 		return nil, errors.New("it said something before TLS began")
 	}
 	return &greetedConn{Conn: tls.Client(conn, tlsConfig), greeting: strings.NewReader("220 \r\n")}, nil
 }
 
-// greetedConn is a connection whose greeting was already read, for a client that still expects one.
+// greetedConn wraps a connection whose SMTP greeting was already read. It supplies a placeholder greeting, because the
+// SMTP client expects one.
 type greetedConn struct {
 	net.Conn
 	greeting *strings.Reader
@@ -62,7 +63,8 @@ func (g *greetedConn) Read(p []byte) (int, error) {
 	return g.Conn.Read(p)
 }
 
-// toSMTPError converts a refusal to the error type that the SMTP client returns.
+// toSMTPError converts a textproto.Error to the error type that the SMTP client returns. Other errors are returned
+// unchanged.
 func toSMTPError(err error) error {
 	protoErr, ok := errors.AsType[*textproto.Error](err)
 	if !ok {

@@ -2,13 +2,13 @@ package oidc
 
 import "strings"
 
-// maxUserAgent is how much of a User-Agent header is looked at.
+// maxUserAgent is the maximum number of bytes of a User-Agent header that are examined.
 const maxUserAgent = 512
 
-// agentPattern is a text in a User-Agent header and what it stands for.
+// agentPattern maps a substring of a User-Agent header to the name of a browser or operating system.
 type agentPattern struct{ substring, name string }
 
-// Many browsers claim to be others too; the first mark that is there counts.
+// Order matters: many browsers also identify themselves as other browsers, so the first match wins.
 var (
 	browserPatterns = []agentPattern{
 		{"Edg", "Edge"}, {"OPR/", "Opera"}, {"SamsungBrowser/", "Samsung Internet"}, {"Vivaldi/", "Vivaldi"},
@@ -20,8 +20,9 @@ var (
 	}
 )
 
-// BrowserFamily returns the family of a browser, such as "Firefox on Linux", empty where nothing is known of it. A version or a
-// model would tell more of the person than a list of sessions needs.
+// BrowserFamily summarizes a User-Agent header, for example as "Firefox on Linux". It returns "" if it recognizes
+// neither the browser nor the operating system. Versions and device models are omitted because they reveal more about
+// the user than a session list needs.
 func BrowserFamily(userAgent string) string {
 	userAgent = userAgent[:min(len(userAgent), maxUserAgent)]
 	browser, system := matchAgent(browserPatterns, userAgent), matchAgent(osPatterns, userAgent)

@@ -10,15 +10,19 @@ import (
 	"domicile/oidc/provider"
 )
 
-// signingInfo is the algorithm of a token, and the algorithms that its provider announced at the time.
+// signingInfo holds a token's signing algorithm and the algorithms that the identity provider advertised when the token
+// was verified.
 type signingInfo struct {
 	algorithm  string
 	advertised []string
 }
 
-// metadataForToken returns the discovery document to check a token against: a newer one than meta if that does not account for the token's
-// algorithm. So a provider that switches algorithms is believed as soon as it announces the change, not a day later. The header is not
-// verified yet; it decides nothing else, and causes at most one request every 30 seconds.
+// metadataForToken returns the discovery document to verify a token against. If meta does not list the token's
+// algorithm, or the connection is pinned to a different one, it tries to fetch a newer document. That way an algorithm
+// change takes effect as soon as the identity provider advertises it, not a day later.
+//
+// The token's header has not been verified yet. It influences nothing else, and triggers at most one request every 30
+// seconds.
 func metadataForToken(ctx context.Context, p *provider.Provider, connection *directory.Connection, meta *provider.Metadata, raw string) *provider.Metadata {
 	alg := tokenAlgorithm(raw)
 	expected := slices.Contains(meta.Algorithms, alg) && (connection.Algorithm == "" || connection.Algorithm == alg)
@@ -31,7 +35,7 @@ func metadataForToken(ctx context.Context, p *provider.Provider, connection *dir
 	return meta
 }
 
-// tokenAlgorithm returns the algorithm in a token's header; empty if it is unreadable.
+// tokenAlgorithm returns the alg value of a token's header, or "" if the header is malformed.
 func tokenAlgorithm(raw string) string {
 	header, err := parseHeader(raw[:min(len(raw), maxTokenSize)])
 	if err != nil {
@@ -41,16 +45,19 @@ func tokenAlgorithm(raw string) string {
 	return alg
 }
 
-// violatesPin reports whether an otherwise valid token is signed with a different algorithm than the connection has used since its
-// first sign-in. Otherwise an attacker who gets the provider to accept an old type of key again, or to add a new one, could use
-// its weakest algorithm. If the provider no longer announces the connection's algorithm, it has switched itself, and the next
-// sign-in updates the connection.
+// violatesPin reports whether an otherwise valid token is signed with an algorithm other than the one pinned at the
+// connection's first sign-in. Without the pin, an attacker who gets the identity provider to re-enable an old key type,
+// or to add a new one, could use its weakest algorithm.
+//
+// If the identity provider no longer advertises the pinned algorithm, it has switched deliberately. That is not a
+// violation, and the next sign-in updates the pin.
 func (signed signingInfo) violatesPin(connection *directory.Connection) bool {
 	return connection.Algorithm != "" && connection.Algorithm != signed.algorithm &&
 		slices.Contains(signed.advertised, connection.Algorithm)
 }
 
-// checkPinnedAlgorithm refuses a sign-in whose token strays. It records the offered algorithm in the ledger, so that the owner can accept it.
+// checkPinnedAlgorithm refuses a sign-in whose token violates the connection's pinned algorithm. It records the offered
+// algorithm in the ledger so that an owner can accept it.
 func (s *Service) checkPinnedAlgorithm(ctx context.Context, connection *directory.Connection, signed signingInfo) *Refusal {
 	if !signed.violatesPin(connection) {
 		return nil

@@ -15,7 +15,7 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// storedConnection is the connection as the ledger has it.
+// storedConnection returns the test connection from the ledger.
 func (f *flow) storedConnection() *directory.Connection {
 	f.t.Helper()
 	conn, ok := f.FSM.View().Connection(connection)
@@ -25,17 +25,18 @@ func (f *flow) storedConnection() *directory.Connection {
 	return conn
 }
 
-// setAlgorithms has the provider sign with an algorithm and announce some; none announces that one alone.
+// setAlgorithms sets the algorithm that the IdP signs with and the algorithms that it advertises. By default it
+// advertises only the signing algorithm.
 func (f *flow) setAlgorithms(alg jose.SignatureAlgorithm, advertised ...jose.SignatureAlgorithm) {
 	f.t.Helper()
 	if err := f.provider.SetAlgorithm(alg); err != nil {
 		f.t.Fatal(err)
 	}
 	f.provider.AdvertiseAlgorithms(advertised...)
-	f.Advance(time.Minute) // so that documents may be asked for again
+	f.Advance(time.Minute) // get past the rate limit for refetching documents
 }
 
-// wantPinned wants what the connection keeps to and what was offered.
+// wantPinned checks the connection's pinned and offered algorithms.
 func (f *flow) wantPinned(algorithm, offered string) {
 	f.t.Helper()
 	if conn := f.storedConnection(); conn.Algorithm != algorithm || conn.AlgorithmOffered != offered {
@@ -43,7 +44,7 @@ func (f *flow) wantPinned(algorithm, offered string) {
 	}
 }
 
-// countNotifications counts the messages about the connection with a detail.
+// countNotifications returns the number of connection notifications in the outbox that have the given detail.
 func (f *flow) countNotifications(detail string) (n int) {
 	for message := range f.FSM.View().Messages() {
 		if message.Kind == directory.MessageConnection && message.Detail == detail {
@@ -53,7 +54,7 @@ func (f *flow) countNotifications(detail string) (n int) {
 	return n
 }
 
-// TestAlgorithm_isPinnedAtFirstSignIn: a connection keeps to the algorithm of its first sign-in while the provider announces it.
+// A connection stays pinned to the algorithm of its first sign-in for as long as the IdP advertises that algorithm.
 func TestAlgorithm_isPinnedAtFirstSignIn(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.addAlice(nil)
@@ -71,14 +72,14 @@ func TestAlgorithm_isPinnedAtFirstSignIn(t *testing.T) {
 	}
 	f.setAlgorithms(jose.RS256, jose.RS256, jose.ES256, jose.PS256)
 	f.mustSignIn("alice@acme.example")
-	f.wantPinned("RS256", "ES256") // it stays on offer
+	f.wantPinned("RS256", "ES256") // the offer is still pending
 
 	f.setAlgorithms(jose.ES256, jose.RS256, jose.ES256, jose.PS256)
 	f.mustApply(&command.PinAlgorithm{Connection: connection, Algorithm: "ES256"})
 	f.mustSignIn("alice@acme.example")
 	f.wantPinned("ES256", "")
 
-	f.setAlgorithms(jose.PS256, jose.PS256, jose.RS256) // the provider no longer announces what the connection keeps to
+	f.setAlgorithms(jose.PS256, jose.PS256, jose.RS256) // the IdP stops advertising the pinned algorithm
 	f.mustSignIn("alice@acme.example")
 	f.wantPinned("PS256", "")
 	if f.countNotifications(directory.DetailAlgorithmMoved) != 1 {
@@ -97,7 +98,7 @@ func TestAlgorithm_isPinnedAtFirstSignIn(t *testing.T) {
 	}
 }
 
-// TestAlgorithm_pinsEverySupportedAlgorithm: every algorithm that is accepted can be kept to, and left for every other.
+// Every supported algorithm can be pinned, and a token signed with a different one is refused and recorded as an offer.
 func TestAlgorithm_pinsEverySupportedAlgorithm(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.addAlice(nil)
@@ -116,7 +117,7 @@ func TestAlgorithm_pinsEverySupportedAlgorithm(t *testing.T) {
 	}
 }
 
-// TestAlgorithm_followsAdvertisedChangeImmediately: a provider that signs otherwise from one moment to the next is believed as soon as it says so.
+// If an IdP switches algorithms abruptly, the new algorithm is accepted as soon as the IdP advertises it.
 func TestAlgorithm_followsAdvertisedChangeImmediately(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.addAlice(nil)
@@ -129,7 +130,7 @@ func TestAlgorithm_followsAdvertisedChangeImmediately(t *testing.T) {
 	if n := f.provider.Count(oidctest.EndpointDiscovery); n != 1 {
 		t.Errorf("the discovery document was asked for %d times", n)
 	}
-	// It signs otherwise without saying so.
+	// The IdP switches algorithms without advertising the new one.
 	if err := f.provider.SetAlgorithm(jose.RS256); err != nil {
 		t.Fatal(err)
 	}
@@ -144,7 +145,6 @@ func TestAlgorithm_followsAdvertisedChangeImmediately(t *testing.T) {
 	f.wantPinned("ES256", "")
 }
 
-// TestAlgorithm_invalidTokenCreatesNoOffer: an invalid token creates no offer.
 func TestAlgorithm_invalidTokenCreatesNoOffer(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.addAlice(nil)
@@ -161,7 +161,7 @@ func TestAlgorithm_invalidTokenCreatesNoOffer(t *testing.T) {
 	}
 }
 
-// TestAlgorithm_refusesWhenOfferCannotBeRecorded: where the ledger does not take the offer the sign-in is refused nevertheless.
+// The sign-in is refused even if the offered algorithm cannot be written to the ledger.
 func TestAlgorithm_refusesWhenOfferCannotBeRecorded(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.addAlice(nil)
@@ -183,7 +183,7 @@ func TestAlgorithm_refusesWhenOfferCannotBeRecorded(t *testing.T) {
 	f.wantPinned("RS256", "ES256")
 }
 
-// TestAlgorithm_pinAppliesToLogoutTokens: a logout token follows the same rule, and creates no offer.
+// Logout tokens must use the pinned algorithm too, but never create an offer.
 func TestAlgorithm_pinAppliesToLogoutTokens(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.addAlice(nil)
@@ -212,8 +212,7 @@ func TestAlgorithm_pinAppliesToLogoutTokens(t *testing.T) {
 	}
 }
 
-// TestAlgorithm_concurrentFirstSignInsPinOnce: of first sign-ins that end at the same moment one decides what the connection keeps to, and the others
-// are judged by it.
+// When two first sign-ins finish concurrently, one of them pins the algorithm and the other is checked against it.
 func TestAlgorithm_concurrentFirstSignInsPinOnce(t *testing.T) {
 	for name, second := range map[string]jose.SignatureAlgorithm{"of one algorithm": jose.RS256, "of two": jose.ES256} {
 		t.Run(name, func(t *testing.T) {
@@ -225,7 +224,7 @@ func TestAlgorithm_concurrentFirstSignInsPinOnce(t *testing.T) {
 			_, alice := f.runUntilCallback(StartRequest{Connection: connection}, "alice@acme.example")
 			_, bob := f.runUntilCallback(StartRequest{Connection: connection}, "bob@acme.example")
 
-			// Both have been judged when the first command reaches the ledger.
+			// Block both commands until both tokens have been validated.
 			arrived, both := make(chan directory.ResourceID, 2), make(chan struct{})
 			var once sync.Map
 			f.BeforeApply(func(c command.Command) error {

@@ -25,8 +25,9 @@ import (
 
 const assertionLifetime = time.Minute
 
-// NewSigningKey makes a key of the region for one use, sealed, as the command that puts it into the ledger. Its id is the
-// thumbprint of its public part (RFC 7638). Expect is the id of the newest key of the use that the caller saw.
+// NewSigningKey generates a signing key for the given use and returns the command that stores it in the ledger, with
+// the private key sealed. The key ID is the thumbprint of the public key (RFC 7638). The expect argument is the ID of
+// the newest key for this use that the caller has seen.
 func NewSigningKey(
 	keyring *seal.Keyring, identity state.Identity, now time.Time, use directory.KeyUse, expect string,
 ) (command.PutSigningKey, error) {
@@ -60,8 +61,8 @@ func NewSigningKey(
 	return command.PutSigningKey{ID: public.KeyID, Use: use, Private: sealed, Public: string(published), Expect: expect}, nil
 }
 
-// addCertificate adds a certificate to a public key, valid from an hour ago, because clocks differ. It is made once and kept with the
-// key, so that every node gives out the same bytes.
+// addCertificate adds a certificate to a public key. The certificate is backdated by one hour to allow for clock skew.
+// It is created once and stored with the key so that every node serves the same bytes.
 func addCertificate(public *jose.JSONWebKey, signer crypto.Signer, region string, now time.Time) error {
 	until := now.Add(time.Duration(directory.CertificateLifetime) * time.Microsecond)
 	der, err := seal.SelfSignedCertificate(signer, "Domicile "+region, now.Add(-time.Hour), until)
@@ -77,13 +78,14 @@ func addCertificate(public *jose.JSONWebKey, signer crypto.Signer, region string
 	return nil
 }
 
-// SigningKeyPlace is where the private part of a signing key is sealed.
+// SigningKeyPlace returns the seal.Scope that binds an encrypted private signing key to its ledger row.
 func SigningKeyPlace(identity state.Identity, id string) seal.Scope {
 	return directory.SigningKeyRow(id).SealContext(identity.Region, identity.Cluster, "")
 }
 
-// ClientKeys returns the JSON Web Key Set with which providers check our client assertions: public, the same on every node.
-// The error is a *directory.Error of KindUnavailable.
+// ClientKeys returns the JSON Web Key Set that identity providers use to verify our client assertions. The set is
+// public and identical on every node. If the node cannot serve reads, the error is a *directory.Error of
+// KindUnavailable.
 func (s *Service) ClientKeys(ctx context.Context) ([]byte, error) {
 	view, err := s.deps.Viewer.View(ctx, state.Local())
 	if err != nil {
@@ -98,11 +100,12 @@ func (s *Service) ClientKeys(ctx context.Context) ([]byte, error) {
 	return json.Marshal(set)
 }
 
-// errNoKey: the leader has not made a key yet.
+// errNoKey means that the leader has not generated a signing key yet.
 var errNoKey = errors.New("the region has no signing key yet")
 
-// ClientCertificate returns the certificate that owners upload to a provider that accepts no key set, in PEM. It is public, and the
-// same on every node. Errors: KindNotFound while the region has none, KindUnavailable.
+// ClientCertificate returns the PEM-encoded certificate that owners upload to an identity provider that does not accept
+// a key set. The certificate is public and identical on every node. The error is of KindNotFound if the region has no
+// certificate yet, or of KindUnavailable if the node cannot serve reads.
 func (s *Service) ClientCertificate(ctx context.Context) ([]byte, error) {
 	view, err := s.deps.Viewer.View(ctx, state.Local())
 	if err != nil {
@@ -119,7 +122,7 @@ func (s *Service) ClientCertificate(ctx context.Context) ([]byte, error) {
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: public.Certificates[0].Raw}), nil
 }
 
-// parseCertifiedKey reads the public part of a key that has a certificate.
+// parseCertifiedKey parses the public JWK of a signing key. It returns an error if the key has no certificate.
 func parseCertifiedKey(key *directory.SigningKey) (*jose.JSONWebKey, error) {
 	var public jose.JSONWebKey
 	if err := json.Unmarshal([]byte(key.Public), &public); err != nil {
@@ -131,10 +134,14 @@ func parseCertifiedKey(key *directory.SigningKey) (*jose.JSONWebKey, error) {
 	return &public, nil
 }
 
-// assertionCredentials are the client assertions of private_key_jwt (Core §9, RFC 7523 §3). If the provider fetches our keys there is
-// one, and its audience is the issuer as a single string, so that no other provider accepts it. If a certificate was uploaded
-// there is one for each valid certificate, and the audience is the token endpoint, as Entra ID documents it: its issuer has
-// another host in version 1.0. The endpoint comes from Microsoft's own host, so nobody else can choose it.
+// assertionCredentials returns the client assertions for private_key_jwt authentication (Core §9, RFC 7523 §3).
+//
+// If the identity provider fetches our key set, there is a single assertion. Its audience is the issuer, as a single
+// string, so that no other identity provider accepts it.
+//
+// If a certificate was uploaded instead, there is one assertion per valid certificate. The audience is then the token
+// endpoint, as documented by Entra ID, whose version 1.0 issuer is on a different host. The endpoint is discovered from
+// Microsoft's own host, so an attacker cannot choose it.
 func (s *Service) assertionCredentials(ctx context.Context, connection *directory.Connection, meta *provider.Metadata) ([]clientCredential, *Refusal) {
 	view, err := s.deps.Viewer.View(ctx, state.Local())
 	if err != nil {
@@ -163,7 +170,7 @@ func (s *Service) assertionCredentials(ctx context.Context, connection *director
 	return credentials, nil
 }
 
-// signClientAssertion signs a client assertion, using the provider's clock.
+// signClientAssertion returns a signed client assertion whose timestamps are based on the identity provider's clock.
 func (s *Service) signClientAssertion(key *directory.SigningKey, connection *directory.Connection, audience string) (string, error) {
 	now, client := s.providers.Provider(connection.Issuer).Clock(s.deps.Now()), connection.ClientID
 	claims, err := json.Marshal(map[string]any{
@@ -176,7 +183,8 @@ func (s *Service) signClientAssertion(key *directory.SigningKey, connection *dir
 	return s.sign(key, claims)
 }
 
-// sign returns a compact JWS by one of the region's keys. Its header names the key, or the certificate by its thumbprint.
+// sign signs payload with one of the region's keys and returns a compact JWS. The header identifies the key by its ID
+// or, for a certificate, by its thumbprint.
 func (s *Service) sign(key *directory.SigningKey, payload []byte) (string, error) {
 	private, err := s.deps.Keyring.Open(SigningKeyPlace(s.deps.Identity, key.ID), key.Private)
 	if err != nil {

@@ -15,7 +15,7 @@ import (
 	"domicile/oidc/provider"
 )
 
-// addSigningKey puts another signing key into the ledger, as the leader does.
+// addSigningKey adds a signing key to the ledger, as the leader would, and returns its ID.
 func (f *flow) addSigningKey(use directory.KeyUse) string {
 	f.t.Helper()
 	newest := ""
@@ -30,7 +30,7 @@ func (f *flow) addSigningKey(use directory.KeyUse) string {
 	return key.ID
 }
 
-// TestFlow_authenticatesWithPrivateKeyJWT: the provider checks our assertion with the keys that it fetches from us.
+// The IdP verifies the client assertion with keys that it fetches from our key set.
 func TestFlow_authenticatesWithPrivateKeyJWT(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.settings.AuthMethod = directory.AuthPrivateKey
@@ -46,7 +46,7 @@ func TestFlow_authenticatesWithPrivateKeyJWT(t *testing.T) {
 	f.addSigningKey(directory.KeyClientAssertion)
 	f.mustSignIn("alice@acme.example")
 	f.addSigningKey(directory.KeyClientAssertion)
-	f.Advance(2 * time.Hour) // the second one signs
+	f.Advance(2 * time.Hour) // the second key becomes active
 	f.mustSignIn("alice@acme.example")
 	other, err := NewSigningKey(f.ring, testIdentity(), f.Now(), directory.KeyClientAssertion, "")
 	if err != nil {
@@ -107,7 +107,7 @@ func TestClientAssertion(t *testing.T) {
 	}
 }
 
-// TestNewSigningKey_sealsPrivateKey: the private part opens at its own place only, and shows nowhere.
+// The private key is not in the published JWK, and cannot be decrypted in another cluster.
 func TestNewSigningKey_sealsPrivateKey(t *testing.T) {
 	ring := seal.GenerateKeyring()
 	key, err := NewSigningKey(ring, testIdentity(), time.Now(), directory.KeyIDToken, "before")

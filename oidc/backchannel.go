@@ -15,7 +15,8 @@ import (
 const (
 	logoutEvent = "http://schemas.openid.net/event/backchannel-logout"
 	logoutType  = "logout+jwt"
-	// logoutTokenLifetime is the maximum age of a logout token with exp: a provider repeats a token that got no response.
+	// logoutTokenLifetime is the maximum age of a logout token that has an exp claim. It is generous because identity
+	// providers resend a token if they get no response.
 	logoutTokenLifetime = 30 * time.Minute
 	// logoutMaxAge is the maximum age of a logout token without exp.
 	logoutMaxAge = 2 * time.Minute
@@ -24,12 +25,15 @@ const (
 	maxSessionID = 255
 )
 
-// BackchannelLogout ends the sessions that a provider reports as signed out (OpenID Connect Back-Channel Logout 1.0 §2.6):
-// those of its session if the token names one, otherwise those of its subject, in both cases only sessions opened through this
-// connection. It succeeds if there are none left. A token is accepted once in the region; if the provider repeats it because
-// the response was lost, that succeeds unless the person has signed in since. The error is a *Refusal: of ClassUnavailable if
-// the provider may send the same token again, and ReasonProviderDown or ReasonProviderUnreadable if the provider's keys could
-// not be loaded.
+// BackchannelLogout ends the sessions that an identity provider's logout token identifies (OpenID Connect Back-Channel
+// Logout 1.0 §2.6). It matches sessions by the token's sid claim if present, and otherwise by its subject. Only
+// sessions opened through this connection are affected. It succeeds even if no session matches.
+//
+// Each token is applied once per region. If the identity provider resends a token because the response was lost, the
+// call succeeds unless the user has signed in again since.
+//
+// The error is a *Refusal. Its class is ClassUnavailable if the identity provider may retry with the same token. Its
+// reason is ReasonProviderDown or ReasonProviderUnreadable if the identity provider's keys could not be loaded.
 func (s *Service) BackchannelLogout(ctx context.Context, id directory.ConnectionID, token string) error {
 	return s.reportLogout(ctx, logoutBackchannel, id, s.backchannelLogout(ctx, id, token))
 }
@@ -47,7 +51,7 @@ func (s *Service) backchannelLogout(ctx context.Context, id directory.Connection
 	if reason != "" {
 		return refuse(reason, nil)
 	}
-	if signed.violatesPin(connection) { // no offer: owners would accept an algorithm that sign-ins do not use
+	if signed.violatesPin(connection) { // not recorded as an offer: an owner might pin an algorithm that sign-ins do not use
 		return refuse(ReasonAlgorithmChanged, nil)
 	}
 	refusal = s.endSessions(ctx, connection, &command.EndSessions{
@@ -60,7 +64,8 @@ func (s *Service) backchannelLogout(ctx context.Context, id directory.Connection
 	})
 }
 
-// allowRetry turns a repeated request into a success if its effect still holds. Providers repeat a request whose response was lost.
+// allowRetry returns nil instead of a replay refusal if done reports that the effect of the original request still
+// holds. Identity providers retry a request when its response is lost.
 func (s *Service) allowRetry(ctx context.Context, id directory.ConnectionID, refusal *Refusal, done func(*state.Organization) bool) *Refusal {
 	if refusal == nil || refusal.Reason != ReasonReplayed {
 		return refusal
@@ -71,8 +76,8 @@ func (s *Service) allowRetry(ctx context.Context, id directory.ConnectionID, ref
 	return nil
 }
 
-// enabledConnection returns an enabled connection and its organization from a confirmed view. It is for requests from a provider, which a node
-// that is cut off must not answer from stale data.
+// enabledConnection returns an enabled connection and its organization. It uses a confirmed view, because a partitioned
+// node must not respond to an identity provider's requests with stale data.
 func (s *Service) enabledConnection(ctx context.Context, id directory.ConnectionID) (*state.Organization, *directory.Connection, *Refusal) {
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
@@ -89,12 +94,12 @@ func (s *Service) enabledConnection(ctx context.Context, id directory.Connection
 	return o, connection, nil
 }
 
-// verifyProviderJWT verifies a provider's JWT that is not an ID token. Format and signature follow the rules for ID tokens; the caller
-// checks the claims and the connection's pinned algorithm.
+// verifyProviderJWT verifies a JWT from an identity provider other than an ID token. It checks the format and signature
+// as it would for an ID token. The caller must check the claims and the connection's pinned algorithm.
 func (s *Service) verifyProviderJWT(ctx context.Context, connection *directory.Connection, raw, typ string) (claimSet, signingInfo, *Refusal) {
 	var signed signingInfo
 	if len(raw) > maxProviderJWTSize || strings.Count(raw, ".") != 2 {
-		return nil, signed, refuse(ReasonTokenForm, &tokenError{size: len(raw)}) // before the provider is asked for anything
+		return nil, signed, refuse(ReasonTokenForm, &tokenError{size: len(raw)}) // before any request to the identity provider
 	}
 	meta, refusal := s.metadata(ctx, connection.Issuer)
 	if refusal != nil {
@@ -126,17 +131,18 @@ func (s *Service) verifyProviderJWT(ctx context.Context, connection *directory.C
 	return claims, signingInfo{alg, meta.Algorithms}, nil
 }
 
-// logoutClaims is what a logout token says.
+// logoutClaims holds the validated claims of a logout token.
 type logoutClaims struct {
 	id, subject, session string
-	expires              time.Time // by the provider's clock
+	expires              time.Time // according to the identity provider's clock
 }
 
-// validateLogoutClaims validates the claims of a logout token (§2.4, §2.6); the reason is empty if they are acceptable.
+// validateLogoutClaims validates the claims of a logout token (Back-Channel Logout §2.4, §2.6). The returned reason is
+// empty if they are valid.
 func validateLogoutClaims(claims claimSet, now time.Time, connection *directory.Connection) (logoutClaims, Reason) {
 	var logout logoutClaims
 	if !hasLogoutEvent(claims) || claims.has("nonce") {
-		return logout, ReasonTokenType // an ID token, or an event of another kind
+		return logout, ReasonTokenType // an ID token or a different type of event
 	}
 	if !issuedBy(claims, connection.Issuer) {
 		return logout, ReasonTokenIssuer
@@ -166,7 +172,8 @@ func validateLogoutClaims(claims claimSet, now time.Time, connection *directory.
 	return logout, ""
 }
 
-// hasLogoutEvent looks for the event: a member of that name which is an object.
+// hasLogoutEvent reports whether the events claim contains the back-channel logout event with a JSON object as its
+// value.
 func hasLogoutEvent(claims claimSet) bool {
 	events, err := parseClaims(claims["events"])
 	if err != nil {
@@ -176,13 +183,14 @@ func hasLogoutEvent(claims claimSet) bool {
 	return err == nil
 }
 
-// hasOnlyAudience reports whether the token is for this one audience and no other.
+// hasOnlyAudience reports whether audience is the token's only audience.
 func hasOnlyAudience(claims claimSet, audience string) bool {
 	list := claims.audience()
 	return len(list) == 1 && list[0] == audience
 }
 
-// logoutTokenExpiry validates the times of a logout token, and returns when it expires.
+// logoutTokenExpiry returns the time until which a logout token may be accepted, and reports whether its timestamps are
+// valid.
 func logoutTokenExpiry(claims claimSet, now time.Time) (time.Time, bool) {
 	if !claims.has("exp") {
 		issued, ok := issuedWithin(claims, now, logoutMaxAge+clockDrift)
@@ -192,7 +200,8 @@ func logoutTokenExpiry(claims claimSet, now time.Time) (time.Time, bool) {
 	return issued.Add(logoutTokenLifetime), ok && isUnexpired(claims, now)
 }
 
-// issuedWithin checks that iat is within the maximum age, and checks nbf if it is present.
+// issuedWithin returns the token's iat time and reports whether it is at most maxAge in the past. It also validates
+// nbf, if present.
 func issuedWithin(claims claimSet, now time.Time, maxAge time.Duration) (time.Time, bool) {
 	seconds, ok := claims.numericDate("iat")
 	issued := time.Unix(seconds, 0)
@@ -211,7 +220,8 @@ func isUnexpired(claims claimSet, now time.Time) bool {
 	return ok && time.Unix(expires, 0).Add(clockDrift).After(now)
 }
 
-// identifierClaim reads a claim that is the name of something: 1 to limit bytes without control characters.
+// identifierClaim returns a string claim and reports whether it is a valid identifier: 1 to limit bytes long, with no
+// control characters.
 func identifierClaim(claims claimSet, claim string, limit int) (string, bool) {
 	value, ok := claims.stringClaim(claim)
 	if !ok || value == "" || len(value) > limit || strings.ContainsFunc(value, unicode.IsControl) {
@@ -220,17 +230,18 @@ func identifierClaim(claims claimSet, claim string, limit int) (string, bool) {
 	return value, true
 }
 
-// replayKey returns the key under which the ledger records that a provider's token was used.
+// replayKey returns the key under which the ledger records that an identity provider's token has been used.
 func replayKey(kind string, id directory.ConnectionID, token string) directory.Hash {
 	return seal.HashToken(kind + "\x00" + string(id) + "\x00" + token)
 }
 
-// replayKeyExpiry returns how long that record is kept: until no node accepts the token, whatever the clock skew.
+// replayKeyExpiry returns when the ledger may forget a used token that expires at end. By then no node accepts the
+// token, even with clock skew.
 func replayKeyExpiry(end time.Time) directory.Time {
 	return directory.Time(end.Add(clockDrift + replayMargin).UnixMicro())
 }
 
-// endSessions writes the command of a logout that a provider asked for.
+// endSessions proposes the command for a logout that an identity provider requested.
 func (s *Service) endSessions(ctx context.Context, connection *directory.Connection, end *command.EndSessions) *Refusal {
 	_, err := propose(ctx, s.deps.Proposer, command.Command{
 		Organization: connection.Organization,

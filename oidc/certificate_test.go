@@ -21,7 +21,7 @@ import (
 
 const entraIssuer = "https://login.microsoftonline.com/7a9b1c1e-0000-4000-8000-000000000001/v2.0"
 
-// entraConnection is a connection to Entra ID; its token endpoint is the flow's provider's.
+// entraConnection returns an Entra ID connection and its metadata. The token endpoint points to the test IdP.
 func (f *flow) entraConnection() (*directory.Connection, *provider.Metadata) {
 	return &directory.Connection{
 			ID: "entra", Organization: acme, Issuer: entraIssuer, ClientID: "client", Version: 7,
@@ -31,7 +31,7 @@ func (f *flow) entraConnection() (*directory.Connection, *provider.Metadata) {
 		}
 }
 
-// downloadCertificate returns what an owner downloads.
+// downloadCertificate returns the client certificate that an owner would download.
 func (f *flow) downloadCertificate() *x509.Certificate {
 	f.t.Helper()
 	text, err := f.service.ClientCertificate(f.t.Context())
@@ -49,7 +49,7 @@ func (f *flow) downloadCertificate() *x509.Certificate {
 	return certificate
 }
 
-// TestClientCertificate: what is signed with the certificate's key says so as Entra ID documents it, on every node.
+// Every node serves the same certificate, and client assertions identify it in the way that Entra ID documents.
 func TestClientCertificate(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	entra, meta := f.entraConnection()
@@ -106,7 +106,7 @@ func TestClientCertificate(t *testing.T) {
 	}
 }
 
-// TestExchange_triesBothCertificatesDuringRotation: while owners upload the next certificate, providers that have either one let us in.
+// During certificate rotation, the code exchange succeeds whichever of the two certificates the IdP has.
 func TestExchange_triesBothCertificatesDuringRotation(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.addAlice(nil)
@@ -139,15 +139,15 @@ func TestExchange_triesBothCertificatesDuringRotation(t *testing.T) {
 	if f.downloadCertificate().Equal(uploaded) {
 		t.Fatal("owners are given the old certificate")
 	}
-	exchangeCode("", 1) // the connection is older than the newest
+	exchangeCode("", 1) // the connection predates the new certificate, so the old one is tried first
 	f.restart()
-	exchangeCode("", 1) // so it is on a node that has just started
+	exchangeCode("", 1) // the same holds after a restart
 	if n := f.counterValue("domicile_oidc_previous_secret_total"); n != 0 || f.counterValue(older) != 1 {
 		t.Errorf("%v older secrets and %v older certificates are counted", n, f.counterValue(older))
 	}
 	f.uploadCertificate(f.downloadCertificate())
 	exchangeCode("", 2)
-	exchangeCode("", 1) // the one that let us in comes first
+	exchangeCode("", 1) // the last accepted certificate is tried first
 	f.uploadCertificate(uploaded)
 	exchangeCode("", 2)
 	exchangeCode("", 1)
@@ -164,12 +164,12 @@ func TestExchange_triesBothCertificatesDuringRotation(t *testing.T) {
 	exchangeCode(ReasonClientSecret, 1)
 }
 
-// uploadCertificate has the provider know one certificate of ours.
+// uploadCertificate registers certificate as the client's only certificate at the IdP.
 func (f *flow) uploadCertificate(certificate *x509.Certificate) {
 	f.provider.SetClient(oidctest.Client{ID: "client", Keys: &jose.JSONWebKeySet{Keys: []jose.JSONWebKey{{Key: certificate.PublicKey}}}})
 }
 
-// TestNewSigningKey_includesCertificate: the half that is published has the certificate, and fits into the ledger.
+// The public JWK includes the certificate, and both keys fit within the ledger's size limit.
 func TestNewSigningKey_includesCertificate(t *testing.T) {
 	key, err := NewSigningKey(seal.GenerateKeyring(), testIdentity(), time.Now(), directory.KeyCertificate, "")
 	if err != nil || max(len(key.Public), len(key.Private)) > directory.MaxSigningKeyText {

@@ -13,11 +13,11 @@ import (
 
 var errClaims = errors.New("claims are not one well-formed JSON object")
 
-// claimSet holds the members of a JSON object under their exact names. Decoding into a struct would be more convenient,
-// and wrong: encoding/json lets "SUB" or "ſub" stand for "sub", and lets the last of two win.
+// claimSet holds the members of a JSON object, keyed by their exact names. Decoding into a struct would be unsafe:
+// encoding/json matches "SUB" and "ſub" to "sub", and lets the last duplicate win.
 type claimSet map[string]json.RawMessage
 
-// protectedNames are the names that nothing may imitate.
+// protectedNames returns the claim and header names whose case variants parseClaims rejects.
 func protectedNames() []string {
 	return []string{
 		"iss", "sub", "aud", "exp", "nbf", "iat", "jti", "azp", "nonce", "acr", "amr", "auth_time", "at_hash", "c_hash",
@@ -27,8 +27,8 @@ func protectedNames() []string {
 	}
 }
 
-// parseClaims reads one JSON object. It refuses a member that appears twice, one that differs from a registered name only
-// by letter case (Unicode's included), invalid UTF-8, and anything after the object.
+// parseClaims parses a single JSON object. It rejects duplicate members, names that differ from a protected name only
+// by case (under Unicode case folding), invalid UTF-8, and trailing data.
 func parseClaims(text []byte) (claimSet, error) {
 	if !utf8.Valid(text) {
 		return nil, errClaims
@@ -74,7 +74,7 @@ func isCaseVariant(name string, names []string) bool {
 
 func (c claimSet) has(name string) bool { _, ok := c[name]; return ok }
 
-// stringClaim returns a string claim; false when it is absent or of another type.
+// stringClaim returns the value of a string claim. It returns false if the claim is missing or has another type.
 func (c claimSet) stringClaim(name string) (string, bool) {
 	raw, ok := c[name]
 	if !ok || len(raw) == 0 || raw[0] != '"' {
@@ -85,7 +85,7 @@ func (c claimSet) stringClaim(name string) (string, bool) {
 	return s, err == nil
 }
 
-// numericDate returns a NumericDate claim (RFC 7519 §2) in whole seconds.
+// numericDate returns the value of a NumericDate claim (RFC 7519 §2) in whole seconds.
 func (c claimSet) numericDate(name string) (int64, bool) {
 	raw, ok := c[name]
 	if !ok || len(raw) == 0 || (raw[0] != '-' && (raw[0] < '0' || raw[0] > '9')) {
@@ -98,7 +98,7 @@ func (c claimSet) numericDate(name string) (int64, bool) {
 	return int64(f), true
 }
 
-// audience returns the aud claim: a string or a list of strings.
+// audience returns the aud claim, which may be a string or an array of strings.
 func (c claimSet) audience() []string {
 	if one, ok := c.stringClaim("aud"); ok {
 		return []string{one}
@@ -110,7 +110,8 @@ func (c claimSet) audience() []string {
 	return list
 }
 
-// stringList returns a claim that is a list of strings, a bounded number of them; nil for anything else.
+// stringList returns the value of a claim that is an array of strings, truncated to directory.MaxSessionMethods
+// elements. It returns nil for any other type.
 func (c claimSet) stringList(name string) []string {
 	var list []string
 	if json.Unmarshal(c[name], &list) != nil {
@@ -119,12 +120,12 @@ func (c claimSet) stringList(name string) []string {
 	return list[:min(len(list), directory.MaxSessionMethods)]
 }
 
-// boolClaim returns a boolean claim, which some providers send as a string or a number.
+// boolClaim returns the value of a boolean claim. Some identity providers send booleans as strings or numbers.
 func (c claimSet) boolClaim(name string) (value, present bool) {
 	switch string(c[name]) {
 	case "true", `"true"`, "1", `"1"`:
 		return true, true
-	case "", "null", `""`: // nothing was said
+	case "", "null", `""`: // missing or empty
 		return false, false
 	default:
 		return false, true

@@ -51,7 +51,8 @@ func TestClaimSet_checksValueTypes(t *testing.T) {
 	}
 }
 
-// FuzzParseClaims compares with encoding/json: what we accept, it accepts, and finds the same members.
+// FuzzParseClaims checks that encoding/json accepts every input that parseClaims accepts, and finds the same number of
+// members.
 func FuzzParseClaims(f *testing.F) {
 	for _, seed := range []string{`{"sub":"a"}`, `{"a":[1,{"b":null}]}`, `{"sub":"a","SUB":"b"}`, `{"\u0073ub":1}`} {
 		f.Add([]byte(seed))

@@ -1,10 +1,10 @@
 package oidc
 
-// SessionCookie is the name of the cookie that holds a session's token.
+// SessionCookie returns the name of the cookie that holds the session token.
 func (s *Service) SessionCookie() string { return s.cookieName("domicile_session") }
 
-// cookieName returns the full name of a cookie. Browsers accept the prefix only with Secure, Path=/ and no Domain, so that no
-// sibling host can plant one.
+// cookieName adds the __Host- prefix to name, except in development mode. Browsers accept the prefix only with Secure,
+// Path=/ and no Domain, so a sibling host cannot set the cookie.
 func (s *Service) cookieName(name string) string {
 	if s.deps.Dev {
 		return name

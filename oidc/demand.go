@@ -10,16 +10,17 @@ const (
 	promptSelect = "select_account"
 )
 
-// AuthRequirements is what an application requires of a sign-in, in addition to the connection's settings (Core §3.1.2.1). It is passed to the
-// provider; the caller that demanded it checks the result.
+// AuthRequirements holds an application's requirements for a sign-in, which apply in addition to the connection's
+// settings (Core §3.1.2.1). They are passed on to the identity provider. The caller must verify that the resulting
+// session meets them.
 type AuthRequirements struct {
-	Login  bool  // the person must authenticate again
-	Select bool  // the person must choose an account
-	MaxAge int64 // seconds since the person authenticated; 0: any
+	Login  bool  // the user must reauthenticate
+	Select bool  // the user must select an account
+	MaxAge int64 // maximum authentication age in seconds; 0 means no limit
 }
 
-// promptParam returns the prompt to send: only the strictest one, because not every provider accepts a list, and only one that the
-// provider supports.
+// promptParam returns the prompt parameter for the authentication request. It picks the single strictest value that the
+// identity provider supports, because not all of them accept a list.
 func promptParam(connection *directory.Connection, required AuthRequirements) string {
 	login := required.Login || connection.Prompt == promptLogin
 	switch {
@@ -31,7 +32,7 @@ func promptParam(connection *directory.Connection, required AuthRequirements) st
 	return connection.Prompt
 }
 
-// maxAgeParam returns the max_age to send, the smaller one; 0: none.
+// maxAgeParam returns the smaller of the connection's and the application's max_age, or 0 if neither sets one.
 func maxAgeParam(connection *directory.Connection, required AuthRequirements) int64 {
 	if connection.MaxAge == 0 || required.MaxAge > 0 && required.MaxAge < connection.MaxAge {
 		return required.MaxAge

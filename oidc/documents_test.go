@@ -12,7 +12,7 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// How long providers' documents serve, as package provider has it.
+// Cache lifetimes and timeouts, copied from package provider.
 const (
 	keysFresh     = 20 * time.Minute
 	keysStale     = 72 * time.Hour
@@ -22,8 +22,8 @@ const (
 
 var providerDown = oidctest.Faults{Lasting: []oidctest.Fault{oidctest.DiscoveryFails, oidctest.KeysFail}}
 
-// TestAttack43_coldNodeUsesStoredDocuments: a node that has just started signs people in while the provider's discovery and keys are down, with what
-// another node left in the ledger, for as long as that is not too old.
+// A freshly started node can sign users in while the IdP's discovery and JWKS endpoints are down. It uses the documents
+// that another node stored in the ledger, until they are too old.
 func TestAttack43_coldNodeUsesStoredDocuments(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.addAlice(nil)
@@ -49,7 +49,7 @@ func TestAttack43_coldNodeUsesStoredDocuments(t *testing.T) {
 	f.mustSignIn("alice@acme.example")
 }
 
-// TestAttack43_coldNodeToleratesHangingProvider: a provider that does not answer at all costs a moment.
+// An unresponsive IdP delays the sign-in only briefly.
 func TestAttack43_coldNodeToleratesHangingProvider(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.addAlice(nil)
@@ -64,7 +64,7 @@ func TestAttack43_coldNodeToleratesHangingProvider(t *testing.T) {
 	}
 }
 
-// TestFlow_usesKeysFetchedByAnotherNode: keys that another node has seen are good here, while the provider cannot be asked for them.
+// A node can use rotated keys that another node fetched, even while the IdP's JWKS endpoint is down.
 func TestFlow_usesKeysFetchedByAnotherNode(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.addAlice(nil)
@@ -127,7 +127,7 @@ func TestRefreshProviders_skipsRedundantWrites(t *testing.T) {
 	}
 	f.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.DiscoveryForeign}})
 	f.Advance(2 * time.Hour)
-	f.restart() // it knows the ledger's copy only
+	f.restart() // after a restart, the node has only the ledger's copy
 	refresh()
 	if f.counterValue("domicile_oidc_endpoints_moved_total") != 1 || !strings.Contains(f.logs.String(), "authorization_endpoint") ||
 		strings.Contains(f.logs.String(), "foreign.example") || strings.Contains(f.logs.String(), issuer) {
@@ -165,7 +165,7 @@ func TestRefreshProviders(t *testing.T) {
 	}
 }
 
-// TestRun: buffered data is written, and Run ends with its context.
+// Run writes buffered data and returns when its context is canceled.
 func TestRun(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.addAlice(nil)

@@ -21,7 +21,7 @@ func (s *Service) metadata(ctx context.Context, issuer string) (*provider.Metada
 	return meta, nil
 }
 
-// providerErrorReason classifies the error from fetching a provider's document.
+// providerErrorReason maps an error from a request to an identity provider to a refusal reason.
 func providerErrorReason(err error) Reason {
 	providerErr, ok := errors.AsType[*provider.Error](err)
 	switch {
@@ -34,9 +34,10 @@ func providerErrorReason(err error) Reason {
 	}
 }
 
-// exchange redeems the code at the token endpoint, once for each sign-in. The client authenticates only with the connection's method:
-// probing could invalidate the code. During the rotation of a client secret or certificate, the other one is tried once if the provider
-// rejects the first.
+// exchange redeems the authorization code at the token endpoint, at most once per sign-in. It uses only the
+// connection's client authentication method, because probing other methods could invalidate the code. While a client
+// secret or certificate is being rotated, it retries once with the other credential if the identity provider rejects
+// the first.
 func (s *Service) exchange(ctx context.Context, connection *directory.Connection, meta *provider.Metadata, t *transaction, code string) (provider.Tokens, *Refusal) {
 	credentials, refusal := s.clientCredentials(ctx, connection, meta)
 	if refusal != nil {
@@ -60,7 +61,7 @@ func (s *Service) exchange(ctx context.Context, connection *directory.Connection
 			first = cmp.Or(first, refusal)
 		case refusal.Reason == ReasonExchange && attempt > 0:
 			s.recordAcceptedCredential(ctx, connection, credential, attempt)
-			return provider.Tokens{}, refuse(ReasonCodeSpent, refusal.Err) // by the try before
+			return provider.Tokens{}, refuse(ReasonCodeSpent, refusal.Err) // the previous attempt consumed the code
 		default:
 			return provider.Tokens{}, refusal
 		}
@@ -68,8 +69,8 @@ func (s *Service) exchange(ctx context.Context, connection *directory.Connection
 	return provider.Tokens{}, first
 }
 
-// recordAcceptedCredential records which client credential a provider accepted, and logs it if that is not the newest: a secret that its owner has
-// replaced here, or the certificate that expires first.
+// recordAcceptedCredential records which client credential the identity provider accepted. It logs a message if that is
+// not the newest one, but a client secret that the owner has since replaced or the certificate that expires first.
 func (s *Service) recordAcceptedCredential(ctx context.Context, connection *directory.Connection, credential clientCredential, attempt int) {
 	if attempt > 0 {
 		s.order.markAccepted(connection, credential)
@@ -86,7 +87,7 @@ func (s *Service) recordAcceptedCredential(ctx context.Context, connection *dire
 	}
 }
 
-// classifyExchangeError classifies an error of the token endpoint; nil without one.
+// classifyExchangeError converts an error from the token endpoint to a refusal. It returns nil if err is nil.
 func classifyExchangeError(connection *directory.Connection, err error) *Refusal {
 	if err == nil {
 		return nil
@@ -97,7 +98,7 @@ func classifyExchangeError(connection *directory.Connection, err error) *Refusal
 		return refuse(providerErrorReason(err), err)
 	case idp.ByIssuer(connection.Issuer).ClassifyError(providerErr.Description) == idp.FailureSecretExpired:
 		return refuse(ReasonClientSecretExpired, err)
-	case providerErr.Code == "invalid_client", providerErr.Status == http.StatusUnauthorized: // some providers send another code for this, or none
+	case providerErr.Code == "invalid_client", providerErr.Status == http.StatusUnauthorized: // some IdPs send a different error code, or none
 		return refuse(ReasonClientSecret, err)
 	default:
 		return refuse(ReasonExchange, err)

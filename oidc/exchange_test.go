@@ -12,7 +12,7 @@ import (
 	"domicile/oidc/provider"
 )
 
-// TestFlow_fallsBackToPreviousSecret: while a client secret is being replaced, the one that the provider still has is good enough.
+// During client secret rotation, sign-in works with whichever secret the IdP currently has.
 func TestFlow_fallsBackToPreviousSecret(t *testing.T) {
 	const previous = "domicile_oidc_previous_secret_total"
 	f := newFlow(t, command.SecondLevel)
@@ -29,7 +29,7 @@ func TestFlow_fallsBackToPreviousSecret(t *testing.T) {
 	if n := f.provider.Count(oidctest.EndpointToken); n != 3 {
 		t.Errorf("%d requests: the secret that works does not come first", n)
 	}
-	// The provider has the new one at last.
+	// The IdP is updated with the new secret.
 	f.provider.SetClient(oidctest.Client{ID: "client", Secret: "a newer secret"})
 	f.mustSignIn("alice@acme.example")
 	f.provider.ResetRequests()
@@ -47,7 +47,7 @@ func TestFlow_fallsBackToPreviousSecret(t *testing.T) {
 	}
 }
 
-// Which of two secrets a provider takes is known without a sign-in; one that does not say takes both.
+// RejectsSecrets determines which of two secrets an IdP accepts, without a sign-in.
 func TestRejectsSecrets(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	for name, c := range map[string]struct {
@@ -72,7 +72,7 @@ func TestRejectsSecrets(t *testing.T) {
 	}
 }
 
-// TestFlow_remembersWorkingSecretAfterCodeIsInvalidated: a provider that spends the code on a client that it does not let in costs one sign-in, not all.
+// If an IdP invalidates the code when client authentication fails, only the first sign-in on each node fails.
 func TestFlow_remembersWorkingSecretAfterCodeIsInvalidated(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.addAlice(nil)
@@ -83,13 +83,12 @@ func TestFlow_remembersWorkingSecretAfterCodeIsInvalidated(t *testing.T) {
 		t.Error("the person is not told to start again")
 	}
 	f.mustSignIn("alice@acme.example")
-	f.restart() // another node learns it for itself
+	f.restart() // each node has to learn the order separately
 	f.wantSignInRefused("alice@acme.example", ReasonCodeSpent)
 	f.mustSignIn("alice@acme.example")
 }
 
-// TestFlow_triesPreviousSecretOnlyAfterRejection: the second secret is for a provider that refuses the first, not for one that is down or
-// refuses the code.
+// The previous secret is tried only if the IdP rejects the current one, not if the IdP is down or rejects the code.
 func TestFlow_triesPreviousSecretOnlyAfterRejection(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.addAlice(nil)
@@ -147,8 +146,8 @@ func TestClassifyExchangeError(t *testing.T) {
 	}
 }
 
-// TestValidateAuthResponse_recognizesVendorErrorCodes: a provider's own code is looked for at the beginning of its words, and only in the words
-// of a provider that has such codes.
+// Vendor-specific error codes are recognized only at the start of error_description, and only for the vendor that
+// defines them.
 func TestValidateAuthResponse_recognizesVendorErrorCodes(t *testing.T) {
 	entra := &provider.Metadata{Issuer: "https://sts.windows.net/7a9b1c1e-0000-4000-8000-000000000001/"}
 	for _, test := range []struct {

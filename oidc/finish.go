@@ -17,34 +17,34 @@ import (
 )
 
 const (
-	maxCallback     = 8 << 10 // bytes of all parameters
-	maxOpenAttempts = 3       // of a session whose connection is being changed
+	maxCallback     = 8 << 10 // total size of the callback parameters, in bytes
+	maxOpenAttempts = 3       // attempts to open a session while its connection is being updated
 )
 
-// Callback is what a browser brought back.
+// Callback holds the authentication response that a browser delivers to the redirect URI.
 type Callback struct {
-	Connection directory.ConnectionID // of the path; empty: it came to the shared address
-	Values     url.Values             // of the query, or of the form that was posted
+	Connection directory.ConnectionID // from the URL path; empty for the shared redirect URI
+	Values     url.Values             // from the query string or the posted form
 	Cookies    []*http.Cookie
-	UserAgent  string // of the browser; only its family is stored
-	Address    string // of the browser
+	UserAgent  string // User-Agent header; only the browser family is stored
+	Address    string // client IP address
 }
 
-// SignedIn is a finished sign-in.
+// SignedIn is the result of a successful sign-in.
 type SignedIn struct {
-	SessionToken      seal.Secret // for the cookie SessionCookie
+	SessionToken      seal.Secret // value for the session cookie
 	Session           directory.SessionID
-	Lifetime          time.Duration // of the session, and of the cookie
+	Lifetime          time.Duration // lifetime of the session and its cookie
 	User              *directory.User
 	Organization      directory.OrganizationID
 	ReturnTo          string // a path on this origin
-	TransactionCookie string // to delete
-	LogoutHint        string // for the cookie HintCookie, as long as the session lives; empty: none
+	TransactionCookie string // name of the transaction cookie to delete
+	LogoutHint        string // value for HintCookie, which lasts as long as the session; may be empty
 }
 
-// Finish completes a sign-in: it validates the callback, exchanges the code, verifies the ID token, finds the user and opens a session.
-// The checks are in order of increasing trust; nothing is sent to the provider for a callback that this browser did not start. The
-// error is a *Refusal. The browser's previous session is closed only on success.
+// Finish completes a sign-in. It validates the callback, exchanges the code, verifies the ID token, finds the user and
+// opens a session. Nothing is sent to the identity provider until the callback is known to belong to a sign-in that
+// this browser started. The browser's previous session is closed only on success. The error is a *Refusal.
 func (s *Service) Finish(ctx context.Context, callback Callback) (SignedIn, error) {
 	result, refusal := s.finish(ctx, callback)
 	s.deps.Metrics.signins.WithLabelValues(outcomeLabel(refusal)).Inc()
@@ -58,13 +58,14 @@ func (s *Service) Finish(ctx context.Context, callback Callback) (SignedIn, erro
 	}
 	for _, cookie := range callback.Cookies {
 		if cookie.Name == s.SessionCookie() {
-			_ = s.Close(ctx, cookie.Value) // the browser no longer has it; if this fails, it expires
+			_ = s.Close(ctx, cookie.Value) // best effort: the cookie is replaced, and the old session expires anyway
 		}
 	}
 	return result, nil
 }
 
-// TransactionCookie names the cookie of a callback's sign-in, so that it can be deleted whatever the outcome.
+// TransactionCookie returns the name of the transaction cookie for a callback, so that the caller can delete it
+// regardless of the outcome.
 func (s *Service) TransactionCookie(values url.Values) string {
 	return s.transactionCookie(values.Get("state"))
 }
@@ -103,7 +104,7 @@ func (s *Service) finishTransaction(ctx context.Context, callback Callback, t *t
 	if refusal != nil {
 		return SignedIn{}, refusal
 	}
-	if id.authTime == 0 && t.Fresh { // no auth_time, but the person authenticated for this sign-in
+	if id.authTime == 0 && t.Fresh { // no auth_time claim, but the user has just reauthenticated
 		id.authTime = s.deps.Now().Unix()
 	}
 	result, refusal := s.signInIdentity(ctx, callback, t, connection, &id)
@@ -113,7 +114,8 @@ func (s *Service) finishTransaction(ctx context.Context, callback Callback, t *t
 	return result, refusal
 }
 
-// signInIdentity signs in a person whom the provider vouches for, unless the connection is changed meanwhile.
+// signInIdentity opens a session for an identity that the identity provider has authenticated. It fails if the
+// connection's relevant settings change concurrently.
 func (s *Service) signInIdentity(ctx context.Context, callback Callback, t *transaction, connection *directory.Connection, id *identity) (SignedIn, *Refusal) {
 	for range maxOpenAttempts {
 		if refusal := s.checkPinnedAlgorithm(ctx, connection, id.signed); refusal != nil {
@@ -130,8 +132,8 @@ func (s *Service) signInIdentity(ctx context.Context, callback Callback, t *tran
 		if refusal == nil || refusal.Reason != ReasonConnectionChanged {
 			return result, refusal
 		}
-		// The ledger compares the connection's version. The settings that this sign-in depends on may be unchanged; admission is
-		// checked again.
+		// The ledger rejected the command because the connection's version changed. If the settings that this sign-in
+		// depends on are still the same, look up the user again and retry.
 		if connection, refusal = s.revalidateConnection(ctx, t); refusal != nil {
 			return SignedIn{}, refusal
 		}
@@ -139,7 +141,8 @@ func (s *Service) signInIdentity(ctx context.Context, callback Callback, t *tran
 	return SignedIn{}, refuse(ReasonConnectionChanged, nil)
 }
 
-// isWellFormedCallback refuses what no honest provider sends: a repeated parameter, tokens in the front channel, or too much data.
+// isWellFormedCallback reports whether the callback parameters could come from a legitimate identity provider. They
+// must include state, and must not be oversized, repeat a parameter, or carry tokens in the front channel.
 func isWellFormedCallback(values url.Values) bool {
 	size := 0
 	for name, list := range values {
@@ -163,7 +166,7 @@ func isWellFormedCallback(values url.Values) bool {
 	return values.Get("state") != ""
 }
 
-// loadTransaction finds the transaction that this browser began.
+// loadTransaction decrypts and validates the transaction cookie that belongs to a callback.
 func (s *Service) loadTransaction(callback Callback) (*transaction, *Refusal) {
 	stateParam := callback.Values.Get("state")
 	name := s.transactionCookie(stateParam)
@@ -198,11 +201,12 @@ func (s *Service) loadTransaction(callback Callback) (*transaction, *Refusal) {
 	return t, nil
 }
 
-// revalidateConnection returns the transaction's connection if its relevant settings are the same as at the start, and the transaction is still
-// unused. The ledger checks both again; checking here avoids a useless code exchange.
+// revalidateConnection returns the transaction's connection. It fails if the connection's relevant settings have
+// changed since the sign-in started, or if the transaction has already been used. The ledger checks both again, but
+// checking here avoids a pointless code exchange.
 func (s *Service) revalidateConnection(ctx context.Context, t *transaction) (*directory.Connection, *Refusal) {
-	// Confirmed, because another node may have begun, or finished, this sign-in; and because a node that is cut off must
-	// not use up the code.
+	// Use a confirmed view: another node may have started or finished this sign-in, and a partitioned node must not
+	// consume the code.
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
 		return nil, refuse(ReasonUnavailable, err)
@@ -211,7 +215,8 @@ func (s *Service) revalidateConnection(ctx context.Context, t *transaction) (*di
 		return nil, refuse(ReasonReplayed, nil)
 	}
 	connection, ok := view.Connection(t.Connection)
-	// A test's connection is created again at its end, so it differs from the one at its start.
+	// A test sign-in recreates its connection for the callback, so the connection always differs from the one it
+	// started with.
 	if !ok || !connection.Enabled || s.test == nil && !t.matchesConnection(connection) || connection.Issuer != t.Issuer ||
 		t.RedirectURI != s.deps.Region.RedirectURI(connection) {
 		return nil, refuse(ReasonConnectionChanged, nil)
@@ -222,8 +227,8 @@ func (s *Service) revalidateConnection(ctx context.Context, t *transaction) (*di
 	return connection, nil
 }
 
-// validateAuthResponse checks the issuer of a response (RFC 9207 §2.4) before its content. A provider that is required to identify itself
-// cannot opt out by no longer announcing it.
+// validateAuthResponse validates an authentication response, starting with its issuer (RFC 9207 §2.4). If requireIssuer
+// is set, the iss parameter is mandatory even if the identity provider stops advertising support for it.
 func validateAuthResponse(values url.Values, meta *provider.Metadata, requireIssuer bool) *Refusal {
 	issuer := values.Get("iss")
 	if (values.Has("iss") || meta.SendsIssuer || requireIssuer) && issuer != meta.Issuer {
@@ -276,7 +281,8 @@ func (s *Service) authenticate(ctx context.Context, connection *directory.Connec
 	return id, nil
 }
 
-// sanitizeErrorCode keeps an error code of OAuth 2.0 (RFC 6749 §4.1.2.1) or OpenID Connect (Core §3.1.2.6); all else is "other".
+// sanitizeErrorCode returns code if it is a known OAuth 2.0 (RFC 6749 §4.1.2.1) or OpenID Connect (Core §3.1.2.6) error
+// code, and "other" otherwise.
 func sanitizeErrorCode(code string) string {
 	switch code {
 	case "access_denied", "invalid_request", "unauthorized_client", "unsupported_response_type", "invalid_scope",
@@ -288,7 +294,7 @@ func sanitizeErrorCode(code string) string {
 	}
 }
 
-// failureReasons maps the errors that providers describe in their own words to our reasons.
+// failureReasons maps failures recognized in an identity provider's error_description to refusal reasons.
 var failureReasons = map[idp.Failure]Reason{
 	idp.FailureUnknown:       ReasonProviderRefused,
 	idp.FailureNotAssigned:   ReasonProviderNotAssigned,

@@ -20,8 +20,8 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// flow is a region with one organization whose provider is on loopback, and a browser. Its HTTP layer keeps callbacks instead
-// of answering them.
+// flow is a test fixture for sign-ins: a region with one organization, a loopback IdP and a browser. Its HTTP server
+// captures callbacks instead of handling them.
 type flow struct {
 	*ledger
 	t         *testing.T
@@ -32,9 +32,9 @@ type flow struct {
 	server    *httptest.Server
 	provider  *oidctest.Provider
 	service   *Service
-	settings  directory.ConnectionSettings // of the connection
+	settings  directory.ConnectionSettings // settings for the test connection
 	callbacks chan Callback
-	drift     time.Duration // of the provider's clock
+	drift     time.Duration // offset of the IdP's clock
 }
 
 const (
@@ -65,7 +65,7 @@ func newFlow(t *testing.T, level uint64) *flow {
 	return f
 }
 
-// restart restarts the node: it remembers nothing.
+// restart replaces the service with a new one, which simulates a node restart.
 func (f *flow) restart() {
 	f.registry = prometheus.NewRegistry()
 	f.metrics = NewMetrics(f.registry)
@@ -95,7 +95,7 @@ func (f *flow) handleRequest(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// putConnection writes the connection again, with a secret and the previous one.
+// putConnection stores the test connection with the given current and previous client secrets.
 func (f *flow) putConnection(secret, previous string) {
 	f.t.Helper()
 	put := &command.PutConnection{
@@ -117,14 +117,14 @@ func (f *flow) sealSecret(secret string) seal.Sealed {
 	return sealed
 }
 
-// addAccount is somebody at the provider.
+// addAccount creates an account at the IdP.
 func (f *flow) addAccount(subject, email string, claims map[string]any) {
 	f.provider.AddUser(oidctest.User{
 		Subject: subject, Email: email, EmailVerified: true, Name: "Name of " + subject, Password: flowPassword, Claims: claims,
 	})
 }
 
-// addAlice is on both sides.
+// addAlice creates Alice both at the IdP and in the directory.
 func (f *flow) addAlice(claims map[string]any) {
 	f.t.Helper()
 	f.addAccount("sub-alice", "alice@acme.example", claims)
@@ -133,7 +133,7 @@ func (f *flow) addAlice(claims map[string]any) {
 	}
 }
 
-// runUntilCallback begins a sign-in, authenticates at the provider and returns the callback.
+// runUntilCallback starts a sign-in, authenticates at the IdP, and returns the initial redirect and the callback.
 func (f *flow) runUntilCallback(request StartRequest, email string) (Redirect, Callback) {
 	f.t.Helper()
 	redirect, err := f.service.Start(f.t.Context(), request)
@@ -153,14 +153,14 @@ func (f *flow) runUntilCallback(request StartRequest, email string) (Redirect, C
 	}
 }
 
-// signIn walks all the way.
+// signIn performs a complete sign-in.
 func (f *flow) signIn(email string) (SignedIn, error) {
 	f.t.Helper()
 	_, callback := f.runUntilCallback(StartRequest{Connection: connection}, email)
 	return f.service.Finish(f.t.Context(), callback)
 }
 
-// mustSignIn signs in and returns the session.
+// mustSignIn signs in and returns the session. It fails the test on error.
 func (f *flow) mustSignIn(email string) *directory.Session {
 	f.t.Helper()
 	result, err := f.signIn(email)
@@ -174,7 +174,7 @@ func (f *flow) mustSignIn(email string) *directory.Session {
 	return session
 }
 
-// wantSignInRefused signs in and wants a reason.
+// wantSignInRefused attempts a sign-in and checks that it is refused for the given reason.
 func (f *flow) wantSignInRefused(email string, want Reason) {
 	f.t.Helper()
 	_, err := f.signIn(email)
@@ -189,7 +189,7 @@ func (f *flow) wantRefusal(err error, want Reason) {
 	}
 }
 
-// flushDocuments writes what waits to be kept.
+// flushDocuments writes pending IdP documents to the ledger.
 func (f *flow) flushDocuments() { f.service.providers.Flush(context.Background()) }
 
 func (f *flow) organization() *state.Organization {
@@ -200,7 +200,7 @@ func (f *flow) organization() *state.Organization {
 	return o
 }
 
-// counterValue returns the sum of a counter's series.
+// counterValue returns the sum of all series of the named counter.
 func (f *flow) counterValue(name string) (sum float64) {
 	f.t.Helper()
 	families, err := f.registry.Gather()
@@ -226,7 +226,7 @@ func parseQuery(t *testing.T, rawURL string) url.Values {
 	return u.Query()
 }
 
-// TestFlow_appliesConnectionSettings: the connection's settings are requested, and the response is checked against them.
+// The connection's settings are sent in the authentication request, and the response is validated against them.
 func TestFlow_appliesConnectionSettings(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.settings = directory.ConnectionSettings{
@@ -309,8 +309,7 @@ func TestLoginHint(t *testing.T) {
 	}
 }
 
-// TestFlow_worksAtFirstLedgerLevel: while a region is being upgraded people sign in, and nothing is written that an older node could not
-// apply.
+// Users can sign in while a region is being upgraded, and no command is written that an older node could not apply.
 func TestFlow_worksAtFirstLedgerLevel(t *testing.T) {
 	f := newFlow(t, 1)
 	f.BeforeApply(func(c command.Command) error {
@@ -330,7 +329,7 @@ func TestFlow_worksAtFirstLedgerLevel(t *testing.T) {
 	f.flushDocuments()
 }
 
-// TestFlow_supportsProviderInitiatedSignIn: a provider may begin a sign-in; which one is told by the connection, or by an issuer of one only.
+// An IdP-initiated sign-in identifies its connection either by ID or by an issuer that only one connection uses.
 func TestFlow_supportsProviderInitiatedSignIn(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.addAlice(nil)
@@ -357,7 +356,7 @@ func TestFlow_supportsProviderInitiatedSignIn(t *testing.T) {
 	if _, err := f.service.Start(t.Context(), StartRequest{Connection: connection, Issuer: f.provider.Issuer()}); err != nil {
 		t.Errorf("by the connection: %v", err)
 	}
-	// A callback for a sign-in that did not start here is refused before the provider is asked.
+	// An unsolicited callback is refused before any request to the IdP.
 	before := f.provider.Count(oidctest.EndpointToken)
 	_, err = f.service.Finish(t.Context(), Callback{
 		Connection: connection, Values: url.Values{"code": {"code"}, "state": {"state"}, "iss": {f.provider.Issuer()}},
@@ -368,7 +367,7 @@ func TestFlow_supportsProviderInitiatedSignIn(t *testing.T) {
 	}
 }
 
-// TestFlow_acceptsCallbackOnlyAtConfiguredRedirectURI: connections with the shared address come back there and nowhere else, and the others never do.
+// A connection accepts callbacks only at the redirect URI that it is configured for, either the shared one or its own.
 func TestFlow_acceptsCallbackOnlyAtConfiguredRedirectURI(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.addAlice(nil)
@@ -396,7 +395,7 @@ func TestFlow_acceptsCallbackOnlyAtConfiguredRedirectURI(t *testing.T) {
 		f.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{fault}})
 		f.wantSignInRefused("alice@acme.example", want)
 	}
-	// The connection's choice changed while somebody was at the provider.
+	// The setting changes while the user is at the IdP.
 	f.provider.Script(oidctest.Faults{})
 	_, late := f.runUntilCallback(StartRequest{Connection: connection}, "alice@acme.example")
 	f.settings.SharedRedirect = false

@@ -25,7 +25,8 @@ func FuzzOpenTransaction(f *testing.F) {
 	f.Add(good[:len(good)-2])
 	f.Add("")
 	f.Fuzz(func(t *testing.T, value string) {
-		// Base64 has several spellings of the same bytes, so another text may open; another content may not.
+		// Different base64 strings can decode to the same bytes, so other inputs may decrypt, but never to different
+		// content.
 		if got, err := s.openTransaction("name", value); err == nil && *got != *want {
 			t.Errorf("%q gave %v", value, got)
 		}

@@ -12,52 +12,52 @@ import (
 	"domicile/oidc/provider"
 )
 
-// identity is the person that a provider has authenticated.
+// identity describes an end user whom an identity provider has authenticated.
 type identity struct {
 	issuer, subject string
-	external        string // the provider's own immutable id, empty if there is none
+	external        string // the IdP's immutable user ID, if any
 	usernames       []string
-	name            string // the person's name; empty if there is none
+	name            string // display name, if any
 	email           string
-	emailVerified   bool   // by what the provider says, or because it is authoritative for its people's addresses
-	emailDenied     bool   // the provider says that the address is not verified
-	domain          string // with shared providers: the organization's domain, else empty
-	shared          bool   // every account in the world has this issuer
-	token           string // the ID token, where the provider takes it as a hint when the person signs out; else empty
+	emailVerified   bool   // the IdP reports the address as verified, or is authoritative for addresses
+	emailDenied     bool   // the IdP explicitly reports the address as unverified
+	domain          string // the account's organization domain; set only if shared is true
+	shared          bool   // the issuer is shared by all customers of the IdP
+	token           string // raw ID token for id_token_hint; empty if the IdP has no logout endpoint
 	signed          signingInfo
 	measures        string           // see directory.SignIn
-	userinfo        *userinfoRequest // source of further claims; nil: none, or already asked
+	userinfo        *userinfoRequest // source of additional claims; nil if unavailable or already fetched
 
 	authentication
 }
 
-// userinfoRequest holds the parameters of a userinfo request.
+// userinfoRequest holds the parameters of a UserInfo request.
 type userinfoRequest struct {
 	meta        *provider.Metadata
 	accessToken string
 	profile     *idp.Provider
 }
 
-// providerProfile returns the peculiarities of a connection's provider, combined with the owner's settings.
+// providerProfile returns the known quirks of a connection's identity provider, merged with the connection's settings.
 func providerProfile(connection *directory.Connection) *idp.Provider {
 	profile := *idp.ByIssuer(connection.Issuer)
 	profile.Authoritative = profile.Authoritative || connection.Authoritative
 	return &profile
 }
 
-// authentication is what an ID token says about how and when the person authenticated.
+// authentication holds the ID token claims that describe how and when the user authenticated.
 type authentication struct {
-	sid           string   // the provider's own name of its session
+	sid           string   // session ID at the identity provider
 	methods       []string // amr
 	context       string   // acr
-	authTime      int64    // auth_time, unix seconds; 0: absent
-	sessionExpiry int64    // session_expiry: the latest end of the provider's session, unix seconds; 0: absent
+	authTime      int64    // auth_time in Unix seconds; 0 if absent
+	sessionExpiry int64    // session_expiry (latest end of the IdP session) in Unix seconds; 0 if absent
 }
 
 func authenticationFromClaims(claims claimSet) authentication {
 	var a authentication
 	if sid, ok := claims.stringClaim("sid"); ok && len(sid) <= directory.MaxSessionText {
-		a.sid = sid // a longer one would be cut, and name no session
+		a.sid = sid // a longer sid would be truncated and match no session
 	}
 	a.methods = claims.stringList("amr")
 	a.context, _ = claims.stringClaim("acr")
@@ -66,7 +66,7 @@ func authenticationFromClaims(claims claimSet) authentication {
 	return a
 }
 
-// identityFromClaims reads a verified ID token.
+// identityFromClaims builds an identity from the claims of a verified ID token.
 func identityFromClaims(claims claimSet, p *idp.Provider) identity {
 	id := identity{authentication: authenticationFromClaims(claims)}
 	id.issuer, _ = claims.stringClaim("iss")
@@ -92,7 +92,7 @@ func (id *identity) readNames(claims claimSet) {
 	}
 }
 
-// readEmail takes the address and its verification status from the same document.
+// readEmail sets the email address and its verification status. Both always come from the same set of claims.
 func (id *identity) readEmail(claims claimSet, p *idp.Provider) {
 	address, ok := claims.stringClaim("email")
 	if !ok || address == "" {
@@ -107,10 +107,12 @@ func (id *identity) readEmail(claims claimSet, p *idp.Provider) {
 	id.emailDenied = present && !verified
 }
 
-// isComplete reports whether userinfo has nothing to add.
+// isComplete reports whether the identity has both an email address and a username, so that no UserInfo request is
+// needed.
 func (id *identity) isComplete() bool { return id.email != "" && len(id.usernames) > 0 }
 
-// fetchUserinfo adds what the ID token left out (Core §5.3), once. The answer must be about the same subject; it overrides nothing.
+// fetchUserinfo fills in the claims that the ID token omitted from the UserInfo endpoint (Core §5.3). It runs at most
+// once per identity. The response must have the same subject, and never overrides existing values.
 func (s *Service) fetchUserinfo(ctx context.Context, id *identity) *Refusal {
 	req := id.userinfo
 	id.userinfo = nil
@@ -140,8 +142,8 @@ func (s *Service) fetchUserinfo(ctx context.Context, id *identity) *Refusal {
 	return nil
 }
 
-// emailDomain returns the folded domain of an address, empty unless the address is one that reads the same before and after
-// Unicode normalization: no look-alike of @ or of a letter.
+// emailDomain returns the case-folded domain of an email address. It returns "" if the address is too long or changes
+// under Unicode normalization, which rules out look-alikes of @ and of ordinary characters.
 func emailDomain(address string) string {
 	address = strings.TrimSpace(address)
 	if len(address) > maxHint || !norm.NFKC.IsNormalString(address) {

@@ -11,7 +11,7 @@ import (
 	"domicile/internal/seal"
 )
 
-// ledger is a ledger of the first level with one organization: acme, of the domains acme.example and acme.test.
+// ledger is a level 1 test ledger with one organization, acme, which owns the domains acme.example and acme.test.
 type ledger struct {
 	*fsmtest.Ledger
 	tb testing.TB
@@ -44,7 +44,7 @@ func (l *ledger) mustApply(p command.Payload) {
 	l.MustApply(acme, p)
 }
 
-// addUser adds a user whose id is its name.
+// addUser creates a user whose ID equals its name.
 func (l *ledger) addUser(source directory.Source, name, external string, active bool, emails ...string) {
 	l.tb.Helper()
 	l.mustApply(&command.CreateUser{ID: directory.ResourceID(name), Source: source, UserFields: command.UserFields{
@@ -52,7 +52,7 @@ func (l *ledger) addUser(source directory.Source, name, external string, active 
 	}})
 }
 
-// openSession signs a user in and returns the cookie.
+// openSession opens a session for a user and returns the cookie value.
 func (l *ledger) openSession(user, subject string) string {
 	l.tb.Helper()
 	token, hash := seal.MintToken("dom_eu_session_")

@@ -9,14 +9,16 @@ import (
 	"domicile/fsm/state"
 )
 
-// matchUser finds the provisioned user of an identity. With an issuer that all customers share, the account must belong to the
-// organization. An existing link then decides, unless the directory contradicts it. Without a link, the strongest hint that matches a
-// user decides, and weaker hints are ignored. Users that the identity cannot claim count as absent; if one is linked to another
-// identity, the owner may want to know.
+// matchUser returns the provisioned user that an identity belongs to.
+//
+// If the issuer is shared by all customers, the account must be in one of the organization's domains. An existing link
+// takes precedence unless the directory contradicts it. Without a link, the first match by external ID, username or
+// email address wins. Users that the identity cannot claim are skipped. If such a user is linked to another identity,
+// the refusal names that user so that an owner can investigate.
 func matchUser(o *state.Organization, connection *directory.Connection, id *identity) (*directory.User, *Refusal) {
 	org := o.Record()
 	if id.shared && !isOrganizationDomain(org, id.domain) {
-		return nil, refuse(ReasonForeignAccount, nil) // an account that has left the organization too
+		return nil, refuse(ReasonForeignAccount, nil) // also applies to a linked account that has left the organization
 	}
 	byID, found := findByExternalID(o, id.external)
 	if link, ok := o.Link(connection.ID, id.issuer, id.subject); ok && !(found && isStaleLink(o, link, byID)) {
@@ -45,15 +47,17 @@ func matchUser(o *state.Organization, connection *directory.Connection, id *iden
 	return nil, refusal
 }
 
-// isStaleLink reports whether a link leads to a different user than the one that the directory identifies by the identity's own
-// id: to a user who cannot sign in, or to one with another id.
+// isStaleLink reports whether a link should be ignored in favor of byID, the user whose external ID matches the
+// identity. That is the case if the link points to a different user who is deleted, is inactive, or has another
+// external ID.
 func isStaleLink(o *state.Organization, link *directory.Link, byID *directory.User) bool {
 	user, ok := o.User(link.User)
 	return link.User != byID.ID && (!ok || !user.Active || user.ExternalID != "")
 }
 
-// conflictingLinks lists the links that conflict with linking an identity to the user that the directory identifies by the
-// identity's own id: the account was created again at the provider, or now belongs to somebody else.
+// conflictingLinks returns the links that must be removed before the identity can be linked to user. It returns nil
+// unless user was matched by external ID. Conflicts arise when the account is recreated at the identity provider or
+// reassigned to another user.
 func conflictingLinks(o *state.Organization, connection *directory.Connection, id *identity, user *directory.User) []*directory.Link {
 	if byID, found := findByExternalID(o, id.external); !found || byID.ID != user.ID {
 		return nil
@@ -70,13 +74,14 @@ func conflictingLinks(o *state.Organization, connection *directory.Connection, i
 	return links
 }
 
-// isOrganizationDomain reports whether a provider names one of the organization's domains. Only letter case is ignored: non-ASCII look-alikes are
-// other names.
+// isOrganizationDomain reports whether domain is one of the organization's domains. The comparison ignores ASCII case
+// only, so non-ASCII look-alikes never match.
 func isOrganizationDomain(org *directory.Organization, domain string) bool {
 	return directory.IsASCII(domain) && slices.Contains(org.Domains, strings.ToLower(domain))
 }
 
-// belongsToOtherConnection reports whether an address is in a domain of the organization that another connection is for.
+// belongsToOtherConnection reports whether an email address is in one of the organization's domains for which
+// connection is not authoritative.
 func belongsToOtherConnection(o *state.Organization, connection *directory.Connection, address string) bool {
 	domain := emailDomain(address)
 	return slices.Contains(o.Record().Domains, domain) && !o.IsAuthoritative(connection, domain)
@@ -89,7 +94,8 @@ func requireActive(user *directory.User) (*directory.User, *Refusal) {
 	return user, nil
 }
 
-// findByExternalID compares texts, never numbers: "7" is not "07". Only SCIM sets the attribute.
+// findByExternalID returns the only SCIM-provisioned user with the given external ID. IDs are compared as strings, so
+// "7" does not match "07".
 func findByExternalID(o *state.Organization, external string) (*directory.User, bool) {
 	if external == "" {
 		return nil, false
@@ -97,10 +103,12 @@ func findByExternalID(o *state.Organization, external string) (*directory.User, 
 	return findUnique(o.UsersByExternalID(external), func(u *directory.User) bool { return u.Source == directory.SourceSCIM })
 }
 
-// findByUserName matches the userName of a user that the identity provider itself provisioned. The userName of an invited user is an
-// e-mail address, and proves nothing unless the provider vouches for it. A name equal to the e-mail address of the identity is
-// treated as an address and must pass the checks for addresses, and so must one in a domain that belongs to another connection
-// of the organization. The root user's address never matches.
+// findByUserName matches the identity's usernames against the userName of SCIM-provisioned users. Invited users are
+// excluded because their userName is an email address, which proves nothing unless the identity provider has verified
+// it.
+//
+// It skips a username that is an email address known to be unverified, an address in a domain that belongs to another
+// of the organization's connections, or the root user's address.
 func findByUserName(o *state.Organization, connection *directory.Connection, id *identity) (*directory.User, bool) {
 	for _, name := range id.usernames {
 		key := directory.Fold(name)
@@ -112,7 +120,7 @@ func findByUserName(o *state.Organization, connection *directory.Connection, id 
 		if ok && user.EmailUnverified && key == user.Email() {
 			continue
 		}
-		// Folding is for letter case. Names beyond ASCII must be the same, or "ſ" would pass for "s".
+		// Only ASCII names match case-insensitively. Other names must be identical, or "ſ" would match "s".
 		if ok && user.Source == directory.SourceSCIM && (directory.IsASCII(name) && directory.IsASCII(user.UserName) || name == user.UserName) {
 			return user, true
 		}
@@ -120,8 +128,9 @@ func findByUserName(o *state.Organization, connection *directory.Connection, id 
 	return nil, false
 }
 
-// findByEmail matches an e-mail address that the provider vouches for, in a domain of this organization that belongs to the
-// connection. It must be the userName of a user, or the address of exactly one.
+// findByEmail matches the identity's email address against the organization's users. The address must be verified and
+// in a domain for which the connection is authoritative. It must be either a user's userName or the email address of
+// exactly one user.
 func findByEmail(o *state.Organization, connection *directory.Connection, id *identity) (*directory.User, bool) {
 	address := directory.Fold(strings.TrimSpace(id.email))
 	if !id.emailVerified || address == o.Record().RootEmail || !o.IsAuthoritative(connection, emailDomain(id.email)) {
@@ -133,8 +142,8 @@ func findByEmail(o *state.Organization, connection *directory.Connection, id *id
 	return findUnique(o.UsersByEmail(address), isClaimable)
 }
 
-// isClaimable reports whether an identity may become the user's by a matching name or address at all: anybody but the root
-// user, who signs in by other means, and a user whose address was imported as unverified.
+// isClaimable reports whether an identity may be linked to user based on a matching username or email address. This
+// excludes the root user, who signs in by other means, and users whose address was imported as unverified.
 func isClaimable(user *directory.User) bool {
 	switch user.Source {
 	case directory.SourceSCIM, directory.SourceInvited, directory.SourceJIT:
@@ -144,8 +153,8 @@ func isClaimable(user *directory.User) bool {
 	}
 }
 
-// hasLinkOnConnection reports whether the user has an identity on this connection already. Then a matching name is not enough for a
-// second one: the first may belong to a predecessor.
+// hasLinkOnConnection reports whether the user is already linked to an identity on this connection. If so, a matching
+// username is not enough to link a second identity, because the user may be a previous holder of that username.
 func hasLinkOnConnection(o *state.Organization, connection *directory.Connection, user *directory.User) bool {
 	for link := range o.LinksOf(user.ID) {
 		if link.Connection == connection.ID {
@@ -155,8 +164,9 @@ func hasLinkOnConnection(o *state.Organization, connection *directory.Connection
 	return false
 }
 
-// hasAnyLink reports whether the user already has an identity on any connection. Then a matching address is not enough for a second one: a
-// provider must not take over another provider's user by e-mail.
+// hasAnyLink reports whether the user is already linked to an identity on any connection. If so, a matching email
+// address is not enough to link a second identity, because one identity provider must not be able to take over
+// another's users.
 func hasAnyLink(o *state.Organization, user *directory.User) bool {
 	for range o.LinksOf(user.ID) {
 		return true
@@ -164,7 +174,7 @@ func hasAnyLink(o *state.Organization, user *directory.User) bool {
 	return false
 }
 
-// findUnique returns the user of the sequence that passes, and none if several do.
+// findUnique returns the one user for which match is true. It returns false if no user matches or several do.
 func findUnique(users iter.Seq[*directory.User], match func(*directory.User) bool) (*directory.User, bool) {
 	var found *directory.User
 	for user := range users {

@@ -103,8 +103,8 @@ func TestMatchUser(t *testing.T) {
 	}
 }
 
-// TestMatchUser_trustsConnectionOnlyForItsDomains: a provider speaks for the domains of its connection, and takes nobody over by e-mail whom another one
-// has proved.
+// An IdP is trusted only for its connection's domains, and cannot use an email address to take over a user who is
+// linked to another IdP.
 func TestMatchUser_trustsConnectionOnlyForItsDomains(t *testing.T) {
 	l := newLedger(t)
 	l.mustApply(&command.RaiseLevel{Level: command.SecondLevel})
@@ -156,7 +156,7 @@ func TestMatchUser_trustsConnectionOnlyForItsDomains(t *testing.T) {
 			}
 		}
 	}
-	// Nor does one provider sign out people of the other's domain.
+	// An IdP also cannot revoke the sessions of users in another connection's domain.
 	subsidiary, _ := o.Connection("subsidiary")
 	for address, want := range map[string]Reason{"boss@acme.example": ReasonSubjectUnknown, "ida@acme.test": ""} {
 		if _, reason := findSubjectByEmail(o, subsidiary, address); reason != want {
@@ -165,8 +165,8 @@ func TestMatchUser_trustsConnectionOnlyForItsDomains(t *testing.T) {
 	}
 }
 
-// TestFindConnection: the address's domain decides between an organization's connections; whatever is more precise than the
-// address goes before it.
+// The domain of the email address selects among an organization's connections, unless the request names a connection
+// explicitly.
 func TestFindConnection(t *testing.T) {
 	l := newLedger(t)
 	l.mustApply(&command.RaiseLevel{Level: command.SecondLevel})

@@ -9,38 +9,43 @@ import (
 	"domicile/fsm/directory"
 )
 
-// loginState is the sealed content of a sign-in's state parameter (RFC 6749 §4.1.1). Only the transaction's cookie proves that this
-// browser started the sign-in; if the cookie is gone, the state still has the person's destination.
+// loginState is the encrypted content of the state parameter (RFC 6749 §4.1.1). It does not prove that this browser
+// started the sign-in; only the transaction cookie does. It preserves the user's destination in case that cookie is
+// lost.
 type loginState struct {
 	Connection    directory.ConnectionID `json:"c"`
-	ReturnTo      string                 `json:"to,omitempty"` // a short path of this origin
-	SelectAccount bool                   `json:"s,omitempty"`  // the provider was told to ask for the account
-	Retries       int                    `json:"n,omitempty"`  // automatic retries that led to this attempt
-	Started       int64                  `json:"t"`            // unix seconds
+	ReturnTo      string                 `json:"to,omitempty"` // a short path on this origin
+	SelectAccount bool                   `json:"s,omitempty"`  // the IdP was asked to prompt for account selection
+	Retries       int                    `json:"n,omitempty"`  // number of automatic retries that led to this attempt
+	Started       int64                  `json:"t"`            // Unix seconds
 }
 
 const (
-	// maxRetries is how often a sign-in is retried automatically: if one retry did not help, another will not either.
+	// maxRetries is the number of times a sign-in is retried automatically. If one retry does not help, more will not
+	// either.
 	maxRetries = 1
-	// maxState bounds the state that is opened, in bytes.
+	// maxState is the maximum size of a state parameter, in bytes.
 	maxState = 1 << 10
 )
 
-// stateAAD is what a sealed state is bound to; no cookie has this name.
+// stateAAD is the associated data for encrypting the state parameter. It differs from every cookie name, so a state
+// cannot be used as a cookie.
 var stateAAD = []byte("state")
 
-// sealState creates a state that cannot be guessed: each sealed text has a random nonce and its own tag.
+// sealState encrypts state for use as the state parameter. The result is unguessable because each ciphertext has a
+// random nonce and its own authentication tag.
 func (s *Service) sealState(state loginState) (string, error) {
 	return s.box.SealJSON(state, stateAAD)
 }
 
-// openState reads the state of a sign-in of this region, however old it is.
+// openState decrypts a state parameter that this region issued, regardless of its age.
 func (s *Service) openState(text string) (state loginState, ok bool) {
 	err := s.box.OpenJSON(text, maxState, stateAAD, &state)
 	return state, err == nil
 }
 
-// addRetryInfo adds the information in a callback's state to a refusal: the person's destination and, if a retry would help, that retry.
+// addRetryInfo copies the user's destination from the callback's state parameter to refusal. If a retry is likely to
+// succeed, it also sets refusal.Retry.
 func (s *Service) addRetryInfo(callback Callback, refusal *Refusal) {
 	login, ok := s.openState(callback.Values.Get("state"))
 	if !ok || callback.Connection != "" && callback.Connection != login.Connection {
@@ -51,7 +56,7 @@ func (s *Service) addRetryInfo(callback Callback, refusal *Refusal) {
 		return
 	}
 	retry := &StartRequest{Connection: login.Connection, ReturnTo: refusal.ReturnTo, Requirements: AuthRequirements{Select: login.SelectAccount}, retries: 1}
-	if s.deps.Now().Sub(time.Unix(login.Started, 0)) < transactionLifetime { // an older one is a bookmark, or Back after hours
+	if s.deps.Now().Sub(time.Unix(login.Started, 0)) < transactionLifetime { // an older state comes from a bookmark or the browser history
 		retry.retries = login.Retries + 1
 	}
 	switch {
@@ -62,10 +67,11 @@ func (s *Service) addRetryInfo(callback Callback, refusal *Refusal) {
 	}
 }
 
-// isRetryable reports whether a retry is likely to succeed: the sign-in was lost or sent twice, not refused.
+// isRetryable reports whether a retry is likely to succeed, because the sign-in was lost or submitted twice rather than
+// denied.
 func isRetryable(refusal *Refusal) bool {
 	if tokenErr, ok := errors.AsType[*oauth2.RetrieveError](refusal.Err); ok && refusal.Reason == ReasonExchange {
-		return tokenErr.ErrorCode == "invalid_grant" // the code was used, perhaps by another node, or is too old
+		return tokenErr.ErrorCode == "invalid_grant" // the code has expired or was already used, possibly by another node
 	}
 	return refusal.Reason.Class() == ClassExpired && refusal.Reason != ReasonOtherConnection
 }

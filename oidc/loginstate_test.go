@@ -6,7 +6,7 @@ import (
 	"domicile/internal/seal"
 )
 
-// FuzzLoginState: nothing opens but what this region sealed.
+// FuzzLoginState checks that only a state sealed by this region can be decrypted.
 func FuzzLoginState(f *testing.F) {
 	s, want := &Service{box: seal.GenerateKeyring().Box("login transaction", "eu", "c")}, loginState{Connection: "c", ReturnTo: "/a", Started: 1}
 	sealed, err := s.sealState(want)

@@ -17,29 +17,30 @@ import (
 )
 
 const (
-	// LogoutStateLifetime is how long a browser may be at its provider for a logout.
+	// LogoutStateLifetime is how long a browser has to return from the identity provider's logout page.
 	LogoutStateLifetime = 10 * time.Minute
 
-	logoutDiscoveryTimeout = 3 * time.Second // for the discovery document; a logout must not wait for a provider that is down
-	maxSealedHint          = 3500            // bytes of the cookie's value; browsers keep 4,096 of a cookie
+	logoutDiscoveryTimeout = 3 * time.Second // short, so that an IdP outage does not delay sign-out
+	maxSealedHint          = 3500            // maximum size of the cookie value; browsers limit a cookie to 4,096 bytes
 )
 
-// LogoutRedirect is where a browser goes after its session has ended here, for its provider to end its own.
+// LogoutRedirect describes where to send the browser after its local session has ended, so that the identity provider
+// can end its session too.
 type LogoutRedirect struct {
-	URL   string // empty: nowhere, the provider announces no logout
-	State string // for the cookie LogoutStateCookie, MaxAge LogoutStateLifetime
-	Local bool   // the session was opened without a provider
+	URL   string // empty if there is no logout endpoint to redirect to
+	State string // value for LogoutStateCookie, which lasts for LogoutStateLifetime
+	Local bool   // the session was opened without an identity provider
 }
 
-// LogoutStateCookie names the cookie that a browser keeps while it is at its provider for a logout.
+// LogoutStateCookie returns the name of the cookie that holds the state parameter during RP-initiated logout.
 func (s *Service) LogoutStateCookie() string { return s.cookieName("domicile_logout") }
 
-// HintCookie names the cookie that holds what SignedIn.LogoutHint gives.
+// HintCookie returns the name of the cookie that holds SignedIn.LogoutHint.
 func (s *Service) HintCookie() string { return s.cookieName("domicile_hint") }
 
-// SignOut ends the session of a cookie, as Close does, and then says where the provider ends its own (OpenID Connect
-// RP-Initiated Logout 1.0 §2). The hint is the value of HintCookie, empty if there is none. The error is a *directory.Error
-// of KindUnavailable: then the session may still be open.
+// SignOut ends the session like Close, and returns the redirect that ends the session at the identity provider (OpenID
+// Connect RP-Initiated Logout 1.0 §2). The hint is the value of HintCookie, or "" if the browser has none. An error is
+// a *directory.Error of KindUnavailable and means that the session may still be open.
 func (s *Service) SignOut(ctx context.Context, cookieValue, hint string) (LogoutRedirect, error) {
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err == nil {
@@ -64,7 +65,8 @@ func (s *Service) SignOut(ctx context.Context, cookieValue, hint string) (Logout
 	return s.buildLogoutRedirect(ctx, connection, session.ID, hint), nil
 }
 
-// buildLogoutRedirect builds the logout request to the provider. If that fails, the person is still signed out here.
+// buildLogoutRedirect builds the logout request for the identity provider. If that fails, it returns the zero value,
+// and the user is still signed out locally.
 func (s *Service) buildLogoutRedirect(ctx context.Context, connection *directory.Connection, session directory.SessionID, hint string) LogoutRedirect {
 	ctx, cancel := context.WithTimeout(ctx, logoutDiscoveryTimeout)
 	defer cancel()
@@ -88,8 +90,9 @@ func (s *Service) buildLogoutRedirect(ctx context.Context, connection *directory
 	return LogoutRedirect{URL: meta.EndSessionEndpoint + separator + query.Encode(), State: state}
 }
 
-// RecordLogoutReturn records that a browser is back from its provider's logout. It compares the returned state with the value of LogoutStateCookie,
-// and reports whether they belong to different logouts. No session depends on it: it ended before the browser left.
+// RecordLogoutReturn counts a browser's return from the identity provider's logout page. It reports whether the
+// returned state parameter conflicts with the value of LogoutStateCookie. The result does not affect the session, which
+// ended before the redirect.
 func (s *Service) RecordLogoutReturn(stateParam, cookieValue string) (mismatch bool) {
 	switch {
 	case stateParam == "" || cookieValue == "":
@@ -103,8 +106,8 @@ func (s *Service) RecordLogoutReturn(stateParam, cookieValue string) (mismatch b
 	return false
 }
 
-// sealHint encrypts an ID token for the cookie HintCookie: it opens in this region only, and for this session with this
-// provider only. A token that is too long for a cookie gives no hint.
+// sealHint encrypts an ID token for HintCookie. The value can be decrypted only in this region, and only for this
+// session and issuer. It returns "" if the token is too long for a cookie.
 func (s *Service) sealHint(session directory.SessionID, issuer, token string) string {
 	if token == "" {
 		return ""
@@ -128,10 +131,11 @@ func (s *Service) hintAAD(session directory.SessionID, issuer string) []byte {
 	return []byte(s.HintCookie() + "\x00" + string(session) + "\x00" + issuer)
 }
 
-// FrontchannelLogout ends the sessions that belong to one session at a provider, which calls this in a frame of its own page
-// (OpenID Connect Front-Channel Logout 1.0 §2). The caller is not authenticated: to end a session one must know the provider's
-// id for it. It returns the origin that may frame the response, which is the same whether or not there was such a session. The
-// error is a *Refusal.
+// FrontchannelLogout ends the sessions that belong to one session at the identity provider, which loads the logout URI
+// in an iframe (OpenID Connect Front-Channel Logout 1.0 §2). The request is not authenticated, but the caller must know
+// the identity provider's session ID.
+//
+// It returns the origin that may frame the response, whether or not a session matched. The error is a *Refusal.
 func (s *Service) FrontchannelLogout(ctx context.Context, id directory.ConnectionID, query url.Values) (string, error) {
 	origin, refusal := s.frontchannelLogout(ctx, id, query)
 	return origin, s.reportLogout(ctx, logoutFrontchannel, id, refusal)
@@ -151,28 +155,28 @@ func (s *Service) frontchannelLogout(ctx context.Context, id directory.Connectio
 	}
 	origin := directory.Origin(connection.Issuer)
 	if strings.ContainsAny(origin, " ;,*'\"") {
-		origin = "'none'" // a policy is made of it
+		origin = "'none'" // the origin is inserted into a Content-Security-Policy header
 	}
 	if len(o.ConnectionSessions(connection.ID, "", sid)) == 0 {
-		return origin, nil // anybody can call this, so only real changes are written
+		return origin, nil // the endpoint is unauthenticated, so write only if something changes
 	}
 	return origin, s.endSessions(ctx, connection, &command.EndSessions{
 		Connection: connection.ID, ProviderSID: sid, Cause: "front-channel logout",
 	})
 }
 
-// logoutMethod is a way in which sessions end before their time, in metrics and logs.
+// logoutMethod identifies, in metrics and logs, how a session was ended before its expiry.
 type logoutMethod string
 
 const (
-	logoutBrowser      logoutMethod = "browser" // the person, here
-	logoutReturn       logoutMethod = "return"  // the person, back from the provider
+	logoutBrowser      logoutMethod = "browser" // the user signed out of this service
+	logoutReturn       logoutMethod = "return"  // the user returned from the IdP's logout page
 	logoutBackchannel  logoutMethod = "backchannel"
 	logoutFrontchannel logoutMethod = "frontchannel"
 	logoutRevocation   logoutMethod = "revocation"
 )
 
-// logoutOutcomes lists the outcomes of each means, besides "ok".
+// logoutOutcomes returns the possible outcomes of each logout method, other than "ok".
 func logoutOutcomes() map[logoutMethod][]string {
 	var tokenReasons []string
 	for _, reason := range []Reason{
@@ -197,7 +201,7 @@ func logoutOutcomes() map[logoutMethod][]string {
 	}
 }
 
-// newLogoutCounter creates the counter and initializes all of its series.
+// newLogoutCounter creates the logout counter and initializes all of its series.
 func newLogoutCounter() *prometheus.CounterVec {
 	counter := prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "domicile_oidc_logouts_total",
@@ -215,7 +219,8 @@ func (s *Service) countLogout(method logoutMethod, outcome string) {
 	s.deps.Metrics.logouts.WithLabelValues(string(method), outcome).Inc()
 }
 
-// reportLogout counts and logs a logout that a provider asked for, and returns the refusal as an error.
+// reportLogout counts and logs a logout that an identity provider requested. It returns refusal as an error, or nil if
+// refusal is nil.
 func (s *Service) reportLogout(ctx context.Context, method logoutMethod, id directory.ConnectionID, refusal *Refusal) error {
 	s.countLogout(method, outcomeLabel(refusal))
 	if refusal != nil {

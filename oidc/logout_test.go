@@ -54,7 +54,7 @@ func TestSealHint_bindsToSessionIssuerAndRegion(t *testing.T) {
 	}
 }
 
-// buildClaims writes a payload with changes: a nil value leaves a claim out.
+// buildClaims returns the base claims with the given changes applied. A nil value removes a claim.
 func buildClaims(t *testing.T, base map[string]any, changes map[string]any) claimSet {
 	t.Helper()
 	payload := maps.Clone(base)
@@ -197,7 +197,7 @@ func TestValidateRevocationClaims(t *testing.T) {
 func TestParseSubject(t *testing.T) {
 	tests := []struct {
 		body string
-		want subjectID // the zero value: refused
+		want subjectID // the zero value if the body is invalid
 	}{
 		{`{"sub_id":{"format":"email","email":"a@b.example"}}`, subjectID{"email", "", "a@b.example"}},
 		{`{"subject":{"format":"iss_sub","iss":"i","sub":"s"},"x":1}`, subjectID{"iss_sub", "i", "s"}},
@@ -254,7 +254,7 @@ func TestSubjectID_findUser(t *testing.T) {
 	tests := []struct {
 		name    string
 		subject subjectID
-		want    string // user, or reason
+		want    string // user ID or refusal reason
 	}{
 		{"linked subject", subjectID{formatIssuerSubject, testIssuer, "sub-alice"}, "alice@acme.example"},
 		{"subject of another issuer", subjectID{formatIssuerSubject, "https://other.example", "sub-alice"}, "subject_unknown"},
@@ -291,7 +291,7 @@ func TestSubjectID_findUser(t *testing.T) {
 	}
 }
 
-// addOutsider is a user of another organization, whose connection has the same provider.
+// addOutsider creates a second organization with one user.
 func (l *ledger) addOutsider(name, external string) {
 	l.tb.Helper()
 	for _, p := range []command.Payload{

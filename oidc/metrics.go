@@ -6,7 +6,8 @@ import (
 	"domicile/oidc/provider"
 )
 
-// Metrics measures the service. Labels come from fixed lists; nothing names a person, an organization or a connection.
+// Metrics holds the service's Prometheus metrics. Label values come from fixed lists and never identify a user,
+// organization or connection.
 type Metrics struct {
 	starts  *prometheus.CounterVec
 	signins *prometheus.CounterVec
@@ -70,7 +71,7 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 	return m
 }
 
-// initSeries initializes every series, so that an alert on an increase also sees the first one.
+// initSeries initializes every series to zero, so that alerts on an increase also detect the first event.
 func (m *Metrics) initSeries() {
 	m.starts.WithLabelValues("ok")
 	for _, reason := range []Reason{
@@ -81,7 +82,7 @@ func (m *Metrics) initSeries() {
 	}
 	m.signins.WithLabelValues("ok")
 	for reason := range reasonClasses {
-		if reason.Class() != ClassUnknown { // those occur only in starts and revocations
+		if reason.Class() != ClassUnknown { // ClassUnknown occurs only when starting a sign-in or revoking sessions
 			m.signins.WithLabelValues(string(reason))
 		}
 	}
@@ -90,7 +91,7 @@ func (m *Metrics) initSeries() {
 	}
 }
 
-// outcomeLabel returns the label of an error: "ok" without one.
+// outcomeLabel returns the metric label for a refusal, or "ok" if refusal is nil.
 func outcomeLabel(refusal *Refusal) string {
 	if refusal == nil {
 		return "ok"

@@ -8,14 +8,14 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// TestMetrics_startAtZero: a series that appears with its first event would hide that event from increase().
+// Every series must exist from the start. Otherwise increase() would miss its first event.
 func TestMetrics_startAtZero(t *testing.T) {
 	source, err := os.ReadFile("refusal.go")
 	if err != nil {
 		t.Fatal(err)
 	}
 	outcomes := map[string]bool{"ok": true}
-	nonCallbackReasons := 0 // whose sign-in never gets as far as a callback
+	nonCallbackReasons := 0 // reasons that cannot occur in a callback
 	for _, constant := range regexp.MustCompile(`(?m)^\tReason\w+ +Reason = "(\w+)"`).FindAllStringSubmatch(string(source), -1) {
 		outcomes[constant[1]] = true
 		if _, known := reasonClasses[Reason(constant[1])]; !known {

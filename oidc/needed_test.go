@@ -12,7 +12,7 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// wantLogged wants text in the last line of the log about a refused sign-in.
+// wantLogged checks that the last log line contains each of the given substrings.
 func (f *flow) wantLogged(substrings ...string) {
 	f.t.Helper()
 	lines := strings.Split(strings.TrimSpace(f.logs.String()), "\n")
@@ -23,7 +23,7 @@ func (f *flow) wantLogged(substrings ...string) {
 	}
 }
 
-// TestUserinfo_isFetchedOnlyWhenNeeded: userinfo is asked if the ID token matches no user, and its failure blocks no other sign-in.
+// The UserInfo endpoint is called only if the ID token matches no user, so its failure does not block other sign-ins.
 func TestUserinfo_isFetchedOnlyWhenNeeded(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.addAlice(nil)
@@ -36,17 +36,17 @@ func TestUserinfo_isFetchedOnlyWhenNeeded(t *testing.T) {
 	f.mustSignIn("alice@acme.example")
 	f.provider.ResetRequests()
 	f.provider.Script(oidctest.Faults{Lasting: broken})
-	f.mustSignIn("alice@acme.example") // linked
+	f.mustSignIn("alice@acme.example") // matched by link
 	f.addAccount("sub-bob", "bob@acme.example", nil)
 	f.addUser(directory.SourceSCIM, "bob", "sub-bob", true)
-	f.mustSignIn("bob@acme.example") // named by SCIM
+	f.mustSignIn("bob@acme.example") // matched by externalId
 	if n := f.provider.Count(oidctest.EndpointUserinfo); n != 0 {
 		t.Errorf("userinfo was asked %d times", n)
 	}
 }
 
-// TestJIT_requiresEmailButNotUsername: somebody who comes for the first time needs an address; a user name that userinfo has and does not say is no
-// reason to send them away.
+// Just-in-time provisioning requires an email address but not a username, so a UserInfo failure matters only if the ID
+// token has no email address.
 func TestJIT_requiresEmailButNotUsername(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.settings.JustInTime = true
@@ -58,8 +58,8 @@ func TestJIT_requiresEmailButNotUsername(t *testing.T) {
 	f.mustSignIn("carol@acme.example")
 }
 
-// TestFlow_authoritativeConnectionImpliesVerifiedEmail: a provider that does not say whether an address is verified is believed where the owner says so, and one
-// that says no is not.
+// If the connection is marked as authoritative, an address without an email_verified claim is trusted. An explicit
+// false is still honored.
 func TestFlow_authoritativeConnectionImpliesVerifiedEmail(t *testing.T) {
 	f := newFlow(t, command.ThirdLevel)
 	f.addAccount("sub-guest", "guest@acme.example", map[string]any{"email_verified": nil, "preferred_username": "g"})
@@ -76,7 +76,7 @@ func TestFlow_authoritativeConnectionImpliesVerifiedEmail(t *testing.T) {
 	f.wantSignInRefused("away@elsewhere.example", ReasonNotProvisioned)
 }
 
-// TestSignInLog_includesDiagnostics: the owner sees in the log of sign-ins how far the provider's clock is off, and why somebody was refused.
+// The sign-in log shows the IdP's clock offset and the diagnostics of a refusal.
 func TestSignInLog_includesDiagnostics(t *testing.T) {
 	for level, want := range map[uint64]string{command.SecondLevel: "", command.ThirdLevel: "iat_from_now=180"} {
 		f := newFlow(t, level)
@@ -96,7 +96,7 @@ func TestSignInLog_includesDiagnostics(t *testing.T) {
 	}
 }
 
-// TestFlow_acceptsLargeTokensUpToLimit: people in hundreds of groups sign in like others, and somebody who has a token over the bound learns its size.
+// Users in hundreds of groups can sign in. If a token exceeds the limit, its size is logged.
 func TestFlow_acceptsLargeTokensUpToLimit(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	groups := make([]string, 1500)
@@ -110,7 +110,8 @@ func TestFlow_acceptsLargeTokensUpToLimit(t *testing.T) {
 	f.wantLogged(`"bytes":`)
 }
 
-// TestIssuedTo_requiresAzpForMultipleAudiences: a token that was made for us may be for others to read too; one that was made for another client is not ours.
+// A token that was issued to this client may have additional audiences. A token that was issued to another client is
+// rejected.
 func TestIssuedTo_requiresAzpForMultipleAudiences(t *testing.T) {
 	for _, test := range []struct {
 		audience any
@@ -136,8 +137,8 @@ func TestIssuedTo_requiresAzpForMultipleAudiences(t *testing.T) {
 	f.wantLogged(`"audiences":2`)
 }
 
-// TestFlow_toleratesClockSkew: a provider's clock may be five minutes off. How long ago the person authenticated is judged by that clock, so that
-// nobody gets around max_age by it.
+// An IdP's clock may be off by up to five minutes. The authentication age is measured on that clock, so skew cannot be
+// used to bypass max_age.
 func TestFlow_toleratesClockSkew(t *testing.T) {
 	for drift, ok := range map[time.Duration]bool{
 		3 * time.Minute: true, -3 * time.Minute: true, 5 * time.Minute: true, -5 * time.Minute: true, 6 * time.Minute: false, -6 * time.Minute: false,
@@ -161,7 +162,6 @@ func TestFlow_toleratesClockSkew(t *testing.T) {
 	}
 }
 
-// TestClientAssertion_usesProviderClock: client assertions use the provider's clock.
 func TestClientAssertion_usesProviderClock(t *testing.T) {
 	for _, drift := range []time.Duration{4 * time.Minute, -4 * time.Minute} {
 		f := newFlow(t, command.SecondLevel)
@@ -175,7 +175,8 @@ func TestClientAssertion_usesProviderClock(t *testing.T) {
 	}
 }
 
-// TestStart_distinguishesMalformedResponseFromOutage: an unreadable response is reported as such, with its measures.
+// A malformed discovery document and a server error have different refusal reasons, and both are logged with
+// diagnostics.
 func TestStart_distinguishesMalformedResponseFromOutage(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.DiscoveryHTML}})
@@ -189,8 +190,8 @@ func TestStart_distinguishesMalformedResponseFromOutage(t *testing.T) {
 	f.wantLogged(`"status":500`)
 }
 
-// TestLink_relinksRecreatedAccount: a person's account is made again at the provider, so that the same address has another subject. The directory's
-// word gives them their user back; without it the owner does, with one call.
+// When an account is recreated at the IdP, the same email address gets a new subject. The user regains access if the
+// SCIM externalId matches the new subject, or after an owner deletes the old link.
 func TestLink_relinksRecreatedAccount(t *testing.T) {
 	newSubject := oidctest.Faults{Lasting: []oidctest.Fault{oidctest.SubOther}}
 	t.Run("SCIM says so", func(t *testing.T) {
@@ -206,7 +207,7 @@ func TestLink_relinksRecreatedAccount(t *testing.T) {
 			t.Error("the account that is no more has a session")
 		}
 		f.provider.Script(oidctest.Faults{})
-		f.wantSignInRefused("alice@acme.example", ReasonLinkConflict) // somebody who has the old account
+		f.wantSignInRefused("alice@acme.example", ReasonLinkConflict) // sign-in with the old account
 	})
 	t.Run("the owner says so", func(t *testing.T) {
 		f := newFlow(t, command.SecondLevel)
@@ -223,10 +224,11 @@ func TestLink_relinksRecreatedAccount(t *testing.T) {
 	})
 }
 
-// TestLink_followsReassignedExternalID: an id that the directory has given to somebody else leads there, unless nobody there was given one.
+// If SCIM assigns an external ID to a different user, sign-in follows it, unless the linked user is active and has no
+// external ID.
 func TestLink_followsReassignedExternalID(t *testing.T) {
 	for name, test := range map[string]struct {
-		external string // of whom the identity is tied to
+		external string // external ID of the currently linked user
 		active   bool
 		want     string
 	}{
@@ -261,7 +263,6 @@ func TestLink_followsReassignedExternalID(t *testing.T) {
 	}
 }
 
-// TestIssuedBy_allowsMissingSchemeOnlyForGoogle: Google's tokens may name it without the scheme, and nobody else's may.
 func TestIssuedBy_allowsMissingSchemeOnlyForGoogle(t *testing.T) {
 	for _, test := range []struct {
 		iss, issuer string

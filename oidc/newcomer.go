@@ -15,20 +15,21 @@ import (
 
 const (
 	maxDisplayName     = 200
-	maxResolveAttempts = 3 // attempts to find or create a user, if concurrent sign-ins create the same one
+	maxResolveAttempts = 3 // attempts to find or create a user when concurrent sign-ins race to create it
 )
 
-// resolvedUser is the user of an identity, in the organization's current state.
+// resolvedUser holds the user that an identity belongs to, along with the organization's current sign-in policy.
 type resolvedUser struct {
 	user   *directory.User
 	policy directory.SignInPolicy
-	level  uint64 // of the ledger
+	level  uint64 // current ledger level
 }
 
-// findOrCreateUser finds the user of an identity, or creates one if the organization allows just-in-time users.
+// findOrCreateUser returns the user that an identity belongs to. If no user matches and the connection allows
+// just-in-time provisioning, it creates one.
 func (s *Service) findOrCreateUser(ctx context.Context, connection *directory.Connection, id *identity) (resolvedUser, *Refusal) {
 	for range maxResolveAttempts {
-		// Confirmed, so that a person who was provisioned a moment ago on another node is known here.
+		// Use a confirmed view to see users that were just provisioned through another node.
 		view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 		if err != nil {
 			return resolvedUser{}, refuse(ReasonUnavailable, err)
@@ -57,7 +58,7 @@ func (s *Service) findOrCreateUser(ctx context.Context, connection *directory.Co
 		switch directory.KindOf(err) {
 		case 0:
 			return found, nil
-		case directory.KindConflict: // somebody was faster
+		case directory.KindConflict: // a concurrent request created the user, so retry
 		case directory.KindUnavailable, directory.KindExpired:
 			return resolvedUser{}, refuse(ReasonUnavailable, err)
 		default:
@@ -67,8 +68,9 @@ func (s *Service) findOrCreateUser(ctx context.Context, connection *directory.Co
 	return resolvedUser{}, refuse(ReasonNewcomerTaken, nil)
 }
 
-// findUser finds the user of an identity. The userinfo endpoint is asked only if the ID token's claims match no user, and if
-// it does not respond, people who can be signed in without it still are.
+// findUser returns the user that an identity belongs to. It calls the UserInfo endpoint only if the ID token's claims
+// match no user. If that call fails, the sign-in continues as long as the ID token has the email address needed for
+// just-in-time provisioning.
 func (s *Service) findUser(ctx context.Context, o *state.Organization, connection *directory.Connection, id *identity) (*directory.User, *Refusal) {
 	user, refusal := matchUser(o, connection, id)
 	if refusal == nil || refusal.Reason != ReasonNotProvisioned || id.userinfo == nil {
@@ -81,24 +83,25 @@ func (s *Service) findUser(ctx context.Context, o *state.Organization, connectio
 	return matchUser(o, connection, id)
 }
 
-// deleteLinks deletes links that contradict the directory, and ends the sessions that were opened through them.
+// deleteLinks deletes links that contradict the directory, which also ends the sessions that were opened through them.
 func (s *Service) deleteLinks(ctx context.Context, connection *directory.Connection, links []*directory.Link) *Refusal {
 	for _, link := range links {
 		_, err := propose(ctx, s.deps.Proposer, command.Command{
 			Organization: connection.Organization, Actor: "connection:" + string(connection.ID),
 			Payload: &command.DeleteLink{Connection: link.Connection, Issuer: link.Issuer, Subject: link.Subject},
 		})
-		if err != nil && directory.KindOf(err) != directory.KindNotFound { // somebody was faster
+		if err != nil && directory.KindOf(err) != directory.KindNotFound { // KindNotFound means that the link was deleted concurrently
 			return refuse(ledgerReason(err), err).withUser(link.User)
 		}
 	}
 	return nil
 }
 
-// jitUserFields returns the user to create for an unknown identity. The provider must vouch for the e-mail address, and the address
-// must be in a domain of the organization that belongs to the connection. It must not be the root user's or an emergency
-// address. If the identity's id, name or address belongs to an existing or deleted user, no user is created: somebody whose
-// access was removed does not get it back by signing in.
+// jitUserFields returns the fields of the user to create just in time for an unknown identity.
+//
+// The email address must be verified and in a domain for which the connection is authoritative. It must not be the root
+// user's address or a break-glass address. No user is created if the external ID, username or email address belongs to
+// an existing or deleted user, so that a user whose access was removed cannot regain it by signing in.
 func jitUserFields(o *state.Organization, connection *directory.Connection, id *identity) (command.UserFields, *Refusal) {
 	org := o.Record()
 	address := strings.TrimSpace(id.email)
@@ -129,7 +132,7 @@ func jitUserFields(o *state.Organization, connection *directory.Connection, id *
 	}, nil
 }
 
-// checkEmailTrusted returns the reason why the provider does not vouch for an identity's address; empty if it does.
+// checkEmailTrusted returns the reason why the identity's email address cannot be trusted, or "" if it can.
 func checkEmailTrusted(o *state.Organization, connection *directory.Connection, id *identity) Reason {
 	switch {
 	case !o.IsAuthoritative(connection, emailDomain(strings.TrimSpace(id.email))):
@@ -141,7 +144,8 @@ func checkEmailTrusted(o *state.Organization, connection *directory.Connection, 
 	}
 }
 
-// userName is the name that the provider prefers, or the verified address if that name looks like another address.
+// userName returns the identity's preferred username. It falls back to the verified address if the username is missing,
+// is invalid, or looks like an email address.
 func (id *identity) userName(address string) string {
 	if len(id.usernames) == 0 {
 		return address
@@ -155,7 +159,7 @@ func (id *identity) userName(address string) string {
 
 func isInvalidInUserName(r rune) bool { return r == ' ' || !unicode.IsPrint(r) }
 
-// sanitizeDisplayName keeps what a page can show of a name.
+// sanitizeDisplayName removes unprintable characters from name and truncates it to maxDisplayName.
 func sanitizeDisplayName(name string) string {
 	visible := strings.Map(func(r rune) rune {
 		if unicode.IsPrint(r) {
@@ -166,8 +170,9 @@ func sanitizeDisplayName(name string) string {
 	return directory.Truncate(strings.TrimSpace(visible), maxDisplayName)
 }
 
-// findConflictingUser looks for an existing or deleted user with this external id or one of these names and addresses, all folded. It returns the
-// reason to refuse a new user, and the match; empty if there is none.
+// findConflictingUser looks for an existing or deleted user with the given external ID, or with a username or email
+// address in keys, which must be case-folded. It returns the reason to refuse a new user and the ID of the conflicting
+// user. Both are empty if there is no conflict.
 func findConflictingUser(o *state.Organization, external string, keys []string) (Reason, directory.ResourceID) {
 	var live []*directory.User
 	if external != "" {
@@ -195,7 +200,7 @@ func findConflictingUser(o *state.Organization, external string, keys []string) 
 	return "", ""
 }
 
-// createUser makes a newcomer, and returns the record.
+// createUser creates a just-in-time user and returns its record.
 func (s *Service) createUser(ctx context.Context, connection *directory.Connection, fields command.UserFields) (*directory.User, error) {
 	id := directory.ResourceID(seal.NewID())
 	result, err := propose(ctx, s.deps.Proposer, command.Command{

@@ -10,7 +10,7 @@ import (
 	"domicile/scim/schema"
 )
 
-// newJITFlow is a flow whose organization wants newcomers.
+// newJITFlow returns a flow with just-in-time provisioning enabled.
 func newJITFlow(t *testing.T) *flow {
 	t.Helper()
 	f := newFlow(t, command.SecondLevel)
@@ -23,7 +23,7 @@ func newJITFlow(t *testing.T) *flow {
 	return f
 }
 
-// TestJIT_createsUserOnce: an unknown person of one of the organization's domains becomes a user, once.
+// An unknown identity in one of the organization's domains is provisioned exactly once.
 func TestJIT_createsUserOnce(t *testing.T) {
 	f := newJITFlow(t)
 	f.addAccount("sub-new", "New@acme.example", nil)
@@ -38,14 +38,13 @@ func TestJIT_createsUserOnce(t *testing.T) {
 	if second.User != session.User || f.counterValue("domicile_oidc_just_in_time_users_total") != 1 {
 		t.Error("the second sign-in made another user")
 	}
-	// An owner undid the link: the person is found again.
+	// The same user is matched again after an owner deletes the link.
 	f.mustApply(&command.DeleteLink{Connection: connection, Issuer: f.provider.Issuer(), Subject: "sub-new"})
 	if f.mustSignIn("New@acme.example").User != session.User {
 		t.Error("the person became somebody else")
 	}
 }
 
-// TestJIT_refusesIneligibleIdentities: people who do not become users.
 func TestJIT_refusesIneligibleIdentities(t *testing.T) {
 	f := newJITFlow(t)
 	f.addUser(directory.SourceSCIM, "known", "E-known", false)
@@ -102,7 +101,6 @@ func TestJIT_refusesIneligibleIdentities(t *testing.T) {
 	f.wantSignInRefused("x@acme.example", ReasonNotProvisioned)
 }
 
-// TestJIT_concurrentSignInsCreateOneUser: two sign-ins of the same new person at once give one user.
 func TestJIT_concurrentSignInsCreateOneUser(t *testing.T) {
 	f := newJITFlow(t)
 	f.addAccount("sub-new", "new@acme.example", nil)
@@ -124,7 +122,7 @@ func TestJIT_concurrentSignInsCreateOneUser(t *testing.T) {
 	}
 }
 
-// TestJIT_findsConcurrentlyProvisionedUser: somebody who is provisioned between our look and our write is found.
+// If SCIM provisions the user between the lookup and the just-in-time write, the SCIM user is used.
 func TestJIT_findsConcurrentlyProvisionedUser(t *testing.T) {
 	f := newJITFlow(t)
 	f.addAccount("sub-new", "new@acme.example", nil)
@@ -162,7 +160,6 @@ func TestJIT_sanitizesNames(t *testing.T) {
 	}
 }
 
-// TestPerson_documentMatchesSCIMEncoding: the document is the one that the SCIM service would keep.
 func TestPerson_documentMatchesSCIMEncoding(t *testing.T) {
 	for _, person := range []directory.Person{
 		{UserName: "x@acme.example", Email: "x@acme.example"},
@@ -184,7 +181,7 @@ func TestPerson_documentMatchesSCIMEncoding(t *testing.T) {
 	}
 }
 
-// TestJIT_fetchesMissingClaims: claims that the ID token omits are requested.
+// Claims that the ID token omits are fetched from the UserInfo endpoint.
 func TestJIT_fetchesMissingClaims(t *testing.T) {
 	f := newJITFlow(t)
 	f.addAccount("sub-new", "new@acme.example", nil)

@@ -10,7 +10,7 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// region is a flow of several nodes that share a ledger; the first leads.
+// region is a flow with several nodes that share one ledger. The first node is the leader.
 type region struct {
 	*flow
 	nodes []*Service
@@ -28,13 +28,13 @@ func newRegion(t *testing.T, nodes int) *region {
 	return r
 }
 
-// useNode has node n speak from now on.
+// useNode directs subsequent calls to node n.
 func (r *region) useNode(n int) *region {
 	r.service = r.nodes[n]
 	return r
 }
 
-// runRefreshJob runs the leader's.
+// runRefreshJob runs the leader's job that refreshes IdP documents.
 func (r *region) runRefreshJob() {
 	r.t.Helper()
 	if err := r.nodes[0].RefreshProviders(r.t.Context()); err != nil {
@@ -49,7 +49,7 @@ func (r *region) flushAllNodes() {
 	}
 }
 
-// takeFetchCounts returns how often discovery document and keys were asked for since it was called last.
+// takeFetchCounts returns how often the discovery document and the key set were fetched, and resets both counts.
 func (r *region) takeFetchCounts() (discovery, keys int) {
 	discovery, keys = r.provider.Count(oidctest.EndpointDiscovery), r.provider.Count(oidctest.EndpointKeys)
 	r.provider.ResetRequests()
@@ -63,7 +63,7 @@ func (r *region) wantFetches(step string, discovery, keys int) {
 	}
 }
 
-// TestNodes_fetchEachDocumentOnce: after one node has fetched a document, the others take it from the ledger, also when keys rotate.
+// After one node has fetched a document, the other nodes read it from the ledger. This also holds after a key rotation.
 func TestNodes_fetchEachDocumentOnce(t *testing.T) {
 	r := newRegion(t, 3)
 	for n := range r.nodes {
@@ -90,7 +90,7 @@ func TestNodes_fetchEachDocumentOnce(t *testing.T) {
 	r.wantFetches("keys that are no longer fresh", 0, 1)
 }
 
-// TestNodes_onlyLeaderFetchesInSteadyState: in a region at rest the leader alone asks, and writes as often.
+// In steady state, only the leader fetches documents, and it writes to the ledger once per fetch.
 func TestNodes_onlyLeaderFetchesInSteadyState(t *testing.T) {
 	r := newRegion(t, 2)
 	r.runRefreshJob()
@@ -114,17 +114,17 @@ func TestNodes_onlyLeaderFetchesInSteadyState(t *testing.T) {
 	if writes < 118 || writes > 124 {
 		t.Errorf("%d writes", writes)
 	}
-	// One pin and 72 sessions are all that was written besides.
+	// The only other writes are the 72 sessions, the first of which also pins the algorithm.
 	if rest := int(r.FSM.View().Seq()-start) - writes; rest != 72 {
 		t.Errorf("%d other writes", rest)
 	}
 }
 
-// TestNodes_honorCacheControl: the region asks as often as the provider says, whichever node is asked.
+// The region honors the IdP's Cache-Control max-age, regardless of which node handles a sign-in.
 func TestNodes_honorCacheControl(t *testing.T) {
 	r := newRegion(t, 2)
 	r.provider.SetCacheControl(oidctest.EndpointKeys, "public, max-age=21600")
-	r.provider.SetCacheControl(oidctest.EndpointDiscovery, "max-age=1") // five minutes, that is
+	r.provider.SetCacheControl(oidctest.EndpointDiscovery, "max-age=1") // raised to the minimum of five minutes
 	r.runRefreshJob()
 	r.useNode(1).mustSignIn("alice@acme.example")
 	r.wantFetches("at first", 1, 1)
@@ -149,7 +149,6 @@ func TestNodes_honorCacheControl(t *testing.T) {
 	r.wantFetches("before they are over", 1, 1)
 }
 
-// TestNodes_newLeaderReusesStoredDocuments: a node that begins to lead asks for nothing that the leader before it has had.
 func TestNodes_newLeaderReusesStoredDocuments(t *testing.T) {
 	r := newRegion(t, 1)
 	r.runRefreshJob()
@@ -161,7 +160,7 @@ func TestNodes_newLeaderReusesStoredDocuments(t *testing.T) {
 	r.wantFetches("a minute later", 0, 0)
 }
 
-// TestNodes_recordEndpointChangeOnce: a move is kept once, whichever nodes see it, and said by the node that saw it.
+// An endpoint change is recorded only once, even if several nodes observe it.
 func TestNodes_recordEndpointChangeOnce(t *testing.T) {
 	r := newRegion(t, 3)
 	for n := range r.nodes {
@@ -170,7 +169,7 @@ func TestNodes_recordEndpointChangeOnce(t *testing.T) {
 	}
 	r.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.DiscoveryForeign}})
 	r.Advance(2 * time.Hour)
-	for _, node := range r.nodes { // all ask before one writes
+	for _, node := range r.nodes { // every node fetches before any of them writes
 		if _, err := node.providers.Provider(r.provider.Issuer()).NewerMetadata(t.Context()); err != nil {
 			t.Fatal(err)
 		}

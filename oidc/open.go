@@ -10,20 +10,21 @@ import (
 	"domicile/internal/seal"
 )
 
-// replayMargin keeps a used transaction beyond its own expiry, so that clocks that differ cannot revive it.
+// replayMargin is how long the ledger remembers a used transaction after it expires, so that clock skew cannot make it
+// usable again.
 const replayMargin = 5 * time.Minute
 
-// sessionParams holds everything that a new session is made from.
+// sessionParams holds the inputs for opening a session.
 type sessionParams struct {
 	connection  *directory.Connection
 	transaction *transaction
 	identity    *identity
 	resolvedUser
-	agent   string // of the browser, as its address
+	agent   string // browser family
 	address string
 }
 
-// lifetime is what the organization chose, or less where the provider's own session ends sooner.
+// lifetime returns the organization's session lifetime, or less if the session at the identity provider ends sooner.
 func (p *sessionParams) lifetime(now time.Time) time.Duration {
 	ttl := time.Duration(p.policy.Lifetime()) * time.Microsecond
 	if ends := p.identity.sessionExpiry; ends > 0 {
@@ -32,8 +33,8 @@ func (p *sessionParams) lifetime(now time.Time) time.Duration {
 	return ttl
 }
 
-// buildCommand consumes the transaction, links the identity and opens the session. Fields added after the first release are sent only if the
-// ledger's level supports them, so that people can sign in during an upgrade.
+// buildCommand returns the command that consumes the transaction, links the identity and opens the session. It sets
+// newer fields only if the ledger's level supports them, so that users can sign in during an upgrade.
 func (p *sessionParams) buildCommand(now time.Time) *command.OpenSession {
 	t, id := p.transaction, p.identity
 	cmd := &command.OpenSession{
@@ -61,7 +62,7 @@ func (p *sessionParams) buildCommand(now time.Time) *command.OpenSession {
 	return cmd
 }
 
-// openSession writes the one command of a sign-in.
+// openSession proposes the single command that completes a sign-in.
 func (s *Service) openSession(ctx context.Context, p sessionParams) (SignedIn, *Refusal) {
 	now := s.deps.Now()
 	payload := p.buildCommand(now)
@@ -85,7 +86,7 @@ func (s *Service) openSession(ctx context.Context, p sessionParams) (SignedIn, *
 	}, nil
 }
 
-// ledgerReason maps the ledger's refusal of a session to a reason.
+// ledgerReason maps an error from the ledger to a refusal reason.
 func ledgerReason(err error) Reason {
 	ledgerErr, ok := errors.AsType[*directory.Error](err)
 	if !ok {

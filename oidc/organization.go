@@ -10,8 +10,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// Organization finds the organization behind a sign-in link, if people can sign in to it. The error is a *directory.Error
-// of KindUnavailable.
+// Organization returns the organization with the slug of a sign-in link. It returns false if the organization does not
+// exist or has no single sign-on. The error is a *directory.Error of KindUnavailable.
 func (s *Service) Organization(ctx context.Context, slug string) (*directory.Organization, bool, error) {
 	view, err := s.deps.Viewer.View(ctx, state.Local())
 	if err != nil {
@@ -29,13 +29,16 @@ func hasSingleSignOn(view *state.View, o *state.Organization) bool {
 	return ok && planAllowsSignIn(view, connection)
 }
 
-// ResolveSlug resolves an organization's name, one of its domains, or an e-mail address in one, to its slug. If none or several match, it
-// returns slug, the input written as a slug, so that strangers cannot tell the two cases apart. An exact name wins over one that only
-// matches without accents, spaces and punctuation. invited includes organizations without single sign-on.
+// ResolveSlug resolves name, which may be an organization's name, one of its domains or an email address in such a
+// domain, to the organization's slug. An exact name takes precedence over one that matches only when accents, spaces
+// and punctuation are ignored. If includeLocal is true, organizations without single sign-on also match.
+//
+// The slug argument is the same input formatted as a slug. It is returned if no organization matches or several do, so
+// that outsiders cannot tell these cases apart.
 func (s *Service) ResolveSlug(ctx context.Context, slug, name string, includeLocal bool) string {
 	view, err := s.deps.Viewer.View(ctx, state.Local())
 	if err != nil {
-		return slug // the next call reports the error
+		return slug // the caller's next lookup will report the error
 	}
 	exact := directory.Fold(name)
 	normalized := keepAlphanumeric(directory.StripDiacritics(exact))
@@ -65,7 +68,7 @@ func (s *Service) ResolveSlug(ctx context.Context, slug, name string, includeLoc
 	return slug
 }
 
-// nameMatches reports whether a name has these letters and digits, in any of its spellings.
+// nameMatches reports whether any spelling of name, reduced to its alphanumeric characters, equals normalized.
 func nameMatches(name, normalized string) bool {
 	for spelling := range strings.SplitSeq(directory.Spellings(directory.Fold(name)), "\t") {
 		if keepAlphanumeric(spelling) == normalized {
@@ -75,7 +78,7 @@ func nameMatches(name, normalized string) bool {
 	return false
 }
 
-// keepAlphanumeric returns a text without spaces and punctuation.
+// keepAlphanumeric removes all non-alphanumeric characters from text.
 func keepAlphanumeric(text string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsLetter(r) || unicode.IsDigit(r) {

@@ -8,11 +8,11 @@ import (
 	"domicile/fsm/state"
 )
 
-// causeSelf is why a session ended, in audit.
+// causeSelf is the cause recorded in the audit log when users end one of their own sessions.
 const causeSelf = "person"
 
-// Sessions lists the sessions of the signed-in person, oldest first, including the current one. The error is a *directory.Error:
-// KindForbidden for a break-glass session, KindUnavailable.
+// Sessions returns the signed-in user's sessions, oldest first, including the current one. The error is a
+// *directory.Error of KindForbidden for a break-glass session, or of KindUnavailable.
 func (s *Service) Sessions(ctx context.Context, principal Principal) ([]*directory.Session, error) {
 	if principal.Kind == directory.SessionBreakGlass {
 		return nil, directory.Errorf(directory.KindForbidden, "", "a break-glass session is for the settings of connections only")
@@ -34,8 +34,9 @@ func (s *Service) Sessions(ctx context.Context, principal Principal) ([]*directo
 	return sessions, nil
 }
 
-// EndSession ends one session of the signed-in person, on every node as soon as it applies. The error is a *directory.Error:
-// KindNotFound if the person has no such session; otherwise see Sessions.
+// EndSession ends one of the signed-in user's sessions. It takes effect on each node as soon as that node applies the
+// command. The error is a *directory.Error of KindNotFound if the user has no such session. For other errors, see
+// Sessions.
 func (s *Service) EndSession(ctx context.Context, principal Principal, id directory.SessionID) error {
 	sessions, err := s.Sessions(ctx, principal)
 	if err != nil {
@@ -49,8 +50,8 @@ func (s *Service) EndSession(ctx context.Context, principal Principal, id direct
 	return directory.Errorf(directory.KindNotFound, "", "you have no session with this id")
 }
 
-// EndOtherSessions ends all sessions of the signed-in person except the current one, and counts them. After an error, some may have
-// ended. Errors: see Sessions.
+// EndOtherSessions ends all of the signed-in user's sessions except the current one, and returns how many it ended.
+// Some sessions may have ended even if it returns an error. For the possible errors, see Sessions.
 func (s *Service) EndOtherSessions(ctx context.Context, principal Principal) (int, error) {
 	sessions, err := s.Sessions(ctx, principal)
 	if err != nil {

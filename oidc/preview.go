@@ -9,8 +9,8 @@ import (
 	"domicile/oidc/local"
 )
 
-// LocksOut reports whether a user of an organization can sign in before a change, and cannot after it. It has no rules of its own: it
-// passes the same attempts to the functions of sign-in, once with each view.
+// LocksOut reports whether a user can sign in before a change but not after it. It simulates the same sign-in attempts
+// against both views, using the real sign-in logic rather than rules of its own.
 func LocksOut(before, after *state.View, organization directory.OrganizationID, user *directory.User, now directory.Time) bool {
 	o, ok := before.Organization(organization)
 	if !ok {
@@ -20,21 +20,23 @@ func LocksOut(before, after *state.View, organization directory.OrganizationID, 
 	return !canSignIn(after, organization, user.ID, attempts, now) && canSignIn(before, organization, user.ID, attempts, now)
 }
 
-// simulatedSignIn is a sign-in through an account at an identity provider.
+// simulatedSignIn describes a hypothetical sign-in with an account at an identity provider.
 type simulatedSignIn struct {
 	start      StartRequest
-	connection *directory.Connection // whose provider has the account
+	connection *directory.Connection // connection to the IdP that holds the account
 	identity   identity
 }
 
-// possibleSignIns returns an attempt for each account that a user has, or presumably has, at an identity provider: the linked ones, and one
-// at each provider that is responsible for their address. A change of our settings gives nobody an account at another provider.
+// possibleSignIns returns a simulated sign-in for each account that the user has, or presumably has, at an identity
+// provider. These are the linked accounts, plus one at each identity provider that is authoritative for the user's
+// email address. Callers use the view from before the change, because changing settings here does not give a user an
+// account at another identity provider.
 func possibleSignIns(view *state.View, o *state.Organization, user *directory.User) []simulatedSignIn {
 	address := cmp.Or(user.Email(), user.UserName)
 	start := StartRequest{OrganizationSlug: o.Record().Slug, Email: address}
 	routed, _ := findConnection(view, start)
 	var attempts []simulatedSignIn
-	usable := false // whether a link is through an enabled connection
+	usable := false // whether the user has a link on an enabled connection
 	for link := range o.LinksOf(user.ID) {
 		connection, ok := o.Connection(link.Connection)
 		if !ok {
@@ -43,13 +45,14 @@ func possibleSignIns(view *state.View, o *state.Organization, user *directory.Us
 		usable = usable || connection.Enabled
 		a := simulatedSignIn{start, connection, presumedIdentity(o, connection, user)}
 		a.identity.issuer, a.identity.subject = link.Issuer, link.Subject
-		if routed == nil || routed.ID != connection.ID { // The user starts at the provider, or with the connection's own link.
+		if routed == nil || routed.ID != connection.ID { // assume an IdP-initiated sign-in or the connection's direct link
 			a.start = StartRequest{Connection: connection.ID}
 		}
 		attempts = append(attempts, a)
 	}
 	for connection := range o.Connections() {
-		// An address without a responsible connection still leads to one. That is the best guess, unless the user signs in through another.
+		// An address is routed to a connection even if none is authoritative for it. Assume that the user has an
+		// account there, unless the user is already linked through an enabled connection.
 		fallback := routed != nil && routed.ID == connection.ID && !usable
 		if connection.Enabled && (fallback || o.IsAuthoritative(connection, emailDomain(address))) && !hasLinkOnConnection(o, connection, user) {
 			attempts = append(attempts, simulatedSignIn{start, connection, presumedIdentity(o, connection, user)})
@@ -58,7 +61,8 @@ func possibleSignIns(view *state.View, o *state.Organization, user *directory.Us
 	return attempts
 }
 
-// presumedIdentity is what a provider says about a user if it agrees with the directory.
+// presumedIdentity returns the identity that the identity provider would assert for user if its data matched the
+// directory.
 func presumedIdentity(o *state.Organization, connection *directory.Connection, user *directory.User) identity {
 	id := identity{
 		issuer: connection.Issuer, external: user.ExternalID, usernames: []string{user.UserName},
@@ -66,12 +70,13 @@ func presumedIdentity(o *state.Organization, connection *directory.Connection, u
 	}
 	id.domain = emailDomain(id.email)
 	if org := o.Record(); !isOrganizationDomain(org, id.domain) && len(org.Domains) > 0 && hasLinkOnConnection(o, connection, user) {
-		id.domain = org.Domains[0] // The account has signed in, so it belongs to one of the domains.
+		id.domain = org.Domains[0] // the account has signed in before, so it is in one of the domains
 	}
 	return id
 }
 
-// canSignIn reports whether a user gets a session without an identity provider, or by one of the attempts.
+// canSignIn reports whether a user can get a session, either without an identity provider or through one of the given
+// attempts.
 func canSignIn(view *state.View, organization directory.OrganizationID, id directory.ResourceID, attempts []simulatedSignIn, now directory.Time) bool {
 	o, ok := view.Organization(organization)
 	if !ok {

@@ -14,14 +14,15 @@ import (
 	"domicile/oidc/provider"
 )
 
-// clientCredential authenticates us at a token endpoint: a client secret, or an assertion.
+// clientCredential authenticates the client at a token endpoint. It holds either a client secret or a client assertion.
 type clientCredential struct {
 	secret    seal.Secret
 	assertion string
-	previous  bool // it belongs to the secret or certificate before the present one
+	previous  bool // based on the previous secret or certificate rather than the current one
 }
 
-// clientCredentials returns our client credentials, the likeliest first: one, or two during the rotation of a secret or certificate.
+// clientCredentials returns the connection's client credentials, starting with the one most likely to be accepted.
+// There are two while a secret or certificate is being rotated, and one otherwise.
 func (s *Service) clientCredentials(ctx context.Context, connection *directory.Connection, meta *provider.Metadata) ([]clientCredential, *Refusal) {
 	if connection.AuthMethod == directory.AuthPrivateKey {
 		return s.assertionCredentials(ctx, connection, meta)
@@ -40,11 +41,12 @@ func (s *Service) clientCredentials(ctx context.Context, connection *directory.C
 	return credentials, nil
 }
 
-// credentialCheckTimeout is the timeout for testing a client secret.
+// credentialCheckTimeout is the timeout for testing a connection's client credentials.
 const credentialCheckTimeout = 5 * time.Second
 
-// RejectsSecrets reports whether a connection's provider rejects our newest credential, and whether it rejects all of them. It exchanges a made-up
-// code: a provider reports failed client authentication first (RFC 6749 §5.2). A provider that does not respond counts as rejecting nothing.
+// RejectsSecrets reports whether a connection's identity provider rejects the newest client credential, and whether it
+// rejects all of them. It exchanges a random code, relying on identity providers to report a client authentication
+// failure before an invalid code (RFC 6749 §5.2). Both results are false if the identity provider does not respond.
 func (s *Service) RejectsSecrets(ctx context.Context, connection *directory.Connection) (newest, all bool) {
 	ctx, cancel := context.WithTimeout(ctx, credentialCheckTimeout)
 	defer cancel()
@@ -73,27 +75,28 @@ func (s *Service) RejectsSecrets(ctx context.Context, connection *directory.Conn
 	return newest, all
 }
 
-// SecretPlace is where a connection's client secret is sealed.
+// SecretPlace returns the seal.Scope that binds an encrypted client secret to its connection.
 func SecretPlace(identity state.Identity, organization directory.OrganizationID, connection directory.ConnectionID) seal.Scope {
 	return connection.SecretRow().SealContext(identity.Region, identity.Cluster, organization)
 }
 
-// maxCredentialOrders limits the connections whose order of proofs is remembered.
+// maxCredentialOrders is the maximum number of connections that a credentialOrder remembers.
 const maxCredentialOrders = 1000
 
-// credentialOrder remembers which proof a connection's provider last accepted, if it rejected the first. So a provider that invalidates the
-// code at the first attempt costs one sign-in, not all of them.
+// credentialOrder remembers which credential each connection's identity provider accepted after rejecting the first
+// one. If an identity provider invalidates the code on a failed attempt, only one sign-in fails instead of all of them.
 type credentialOrder struct {
 	mu       sync.Mutex
 	accepted map[directory.ConnectionID]acceptedCredential // guarded by mu
 }
 
 type acceptedCredential struct {
-	fingerprint directory.Hash // of the connection
+	fingerprint directory.Hash // see credentialFingerprint
 	previous    bool
 }
 
-// credentialFingerprint identifies a connection's credentials, which may be the same across its versions.
+// credentialFingerprint returns a hash of a connection's credentials. Unlike the connection's version, it does not
+// change when unrelated settings do.
 func credentialFingerprint(c *directory.Connection) directory.Hash {
 	return sha256.Sum256(fmt.Appendf(nil, "%q %q %q %x %x %d", c.Issuer, c.ClientID, c.AuthMethod, []byte(c.ClientSecret),
 		[]byte(c.PreviousSecret), c.SecretExpires))
@@ -103,7 +106,8 @@ func newCredentialOrder() *credentialOrder {
 	return &credentialOrder{accepted: make(map[directory.ConnectionID]acceptedCredential)}
 }
 
-// reorder puts a connection's proofs, the likeliest first, into the order in which to try them.
+// reorder moves the credential that the identity provider last accepted to the front of credentials, and returns the
+// slice.
 func (o *credentialOrder) reorder(connection *directory.Connection, credentials []clientCredential) []clientCredential {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -113,7 +117,7 @@ func (o *credentialOrder) reorder(connection *directory.Connection, credentials 
 	return credentials
 }
 
-// markAccepted records the proof that was accepted after another one was rejected.
+// markAccepted records the credential that was accepted after another one was rejected.
 func (o *credentialOrder) markAccepted(connection *directory.Connection, credential clientCredential) {
 	o.mu.Lock()
 	defer o.mu.Unlock()

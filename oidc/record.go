@@ -16,24 +16,24 @@ import (
 )
 
 const (
-	refusalFlushInterval = 5 * time.Second // between two writings
-	maxUnmergedRefusals  = 20              // refusals of one log that get their own row, between two writes
-	maxBufferedRefusals  = 5000            // rows that wait to be written on this node
+	refusalFlushInterval = 5 * time.Second // interval between flushes of buffered refusals
+	maxUnmergedRefusals  = 20              // rows per log and flush before similar refusals are merged
+	maxBufferedRefusals  = 5000            // maximum number of rows buffered on this node
 )
 
-// refusalBuffer collects refused sign-ins for the organizations' sign-in logs, so that an anonymous request neither causes a write
-// nor waits for one. Over the limits, similar refusals are counted in one row, so that every reason still appears. What it
-// holds is lost when the process ends; the log lines are not.
+// refusalBuffer buffers refused sign-ins for the organizations' sign-in logs, so that an anonymous request neither
+// triggers a write nor waits for one. Above the limits, similar refusals are merged into one row, so that every reason
+// still appears. The buffer is lost if the process exits, but each refusal is also in the node's own log.
 type refusalBuffer struct {
 	mu   sync.Mutex
 	logs map[logKey]*refusalLog // guarded by mu
-	rows int                    // of all logs, and of what is unsent; guarded by mu
+	rows int                    // total number of rows in logs and unsent; guarded by mu
 
-	writing sync.Mutex        // held while commands are written, so that one does it at a time
+	writing sync.Mutex        // serializes flushes
 	unsent  []command.Command // guarded by writing
 }
 
-// logKey names a log: of an organization, or of whichever organization has the connection.
+// logKey identifies a sign-in log, either by its organization or by one of that organization's connections.
 type logKey struct {
 	organization directory.OrganizationID
 	connection   directory.ConnectionID
@@ -42,10 +42,10 @@ type logKey struct {
 // refusalLog holds the pending rows of one log.
 type refusalLog struct {
 	rows  []directory.SignIn
-	first map[mergeKey]int // where the first row of each likeness is
+	first map[mergeKey]int // index in rows of the first row with each key
 }
 
-// mergeKey is what refusals must have in common to be counted in one row.
+// mergeKey holds the fields that refusals must share to be merged into one row.
 type mergeKey struct {
 	method directory.SignInMethod
 	reason string
@@ -55,14 +55,15 @@ type mergeKey struct {
 
 func newRefusalBuffer() *refusalBuffer { return &refusalBuffer{logs: make(map[logKey]*refusalLog)} }
 
-// The outcomes of a refusal, as the metric names them.
+// Metric label values for the outcome of recording a refusal.
 const (
 	recordWritten = "written"
 	recordFolded  = "folded"
 	recordDropped = "dropped"
 )
 
-// add buffers a refusal, and returns its outcome: "" while it waits.
+// add buffers a refusal. It returns recordFolded or recordDropped if the refusal was merged or dropped, and "" if it
+// was buffered as a new row.
 func (r *refusalBuffer) add(key logKey, row directory.SignIn) (outcome string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -72,7 +73,7 @@ func (r *refusalBuffer) add(key logKey, row directory.SignIn) (outcome string) {
 	}
 	mk := mergeKey{row.Method, row.Reason, row.User, row.Email}
 	if row.Method == directory.SignInProvider {
-		mk.email = "" // anybody may name any
+		mk.email = "" // unauthenticated callers can supply any address
 	}
 	first, seen := log.first[mk]
 	switch {
@@ -90,7 +91,7 @@ func (r *refusalBuffer) add(key logKey, row directory.SignIn) (outcome string) {
 	return ""
 }
 
-// drain returns what was gathered. Its rows count until they are settled.
+// drain removes and returns the buffered logs. Their rows count toward the limit until they are released.
 func (r *refusalBuffer) drain() map[logKey]*refusalLog {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -99,15 +100,15 @@ func (r *refusalBuffer) drain() map[logKey]*refusalLog {
 	return logs
 }
 
-// release frees the space of rows that were written or dropped.
+// release frees the buffer capacity of rows that were written or dropped.
 func (r *refusalBuffer) release(rows int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.rows -= rows
 }
 
-// Record adds a refused sign-in to an organization's log within a few seconds. The row has the fields of directory.SignIn for a
-// refusal; its time is set to now.
+// Record queues a refused sign-in for an organization's sign-in log, to be written within a few seconds. The caller
+// fills in the fields of row that apply to a refusal. Record sets the timestamp.
 func (s *Service) Record(organization directory.OrganizationID, row directory.SignIn) {
 	s.bufferRefusal(logKey{organization: organization}, row)
 }
@@ -119,18 +120,19 @@ func (s *Service) bufferRefusal(key logKey, row directory.SignIn) {
 	}
 }
 
-// recordRefusal adds a refusal to the sign-in log of its organization. If no transaction says which connection was used, the
-// connection named in the request counts, provided that it exists; otherwise the refusal appears in logs and metrics only.
+// recordRefusal adds a refusal to its organization's sign-in log. If the refusal does not identify a connection, the
+// one named in the request is used. If that connection does not exist, the refusal appears only in the node's log and
+// metrics.
 func (s *Service) recordRefusal(ctx context.Context, refusal *Refusal, requested directory.ConnectionID, row directory.SignIn) {
 	row.Reason, row.Reference, row.User = string(refusal.Reason), refusal.Reference, refusal.logUser
 	row.Connection, row.Measures = cmp.Or(refusal.logConnection, requested), refusal.diagnostics()
 	if row.Email = cmp.Or(directory.Fold(refusal.logEmail), row.Email); !strings.Contains(row.Email, "@") {
-		row.Email = "" // not an address: it may be a password that was typed into the wrong field
+		row.Email = "" // could be a password that was typed into the wrong field
 	}
 	key := logKey{connection: row.Connection}
 	view, err := s.deps.Viewer.View(ctx, state.Local())
 	if err == nil {
-		if connection, known := view.Connection(row.Connection); known { // it may be gone when the row is written
+		if connection, known := view.Connection(row.Connection); known { // resolve now, since the connection may be deleted before the flush
 			key = logKey{organization: connection.Organization}
 		}
 	}
@@ -140,8 +142,9 @@ func (s *Service) recordRefusal(ctx context.Context, refusal *Refusal, requested
 	s.bufferRefusal(key, row)
 }
 
-// flushRefusals writes the buffered rows every five seconds, in one command for each organization. It waits while this node is cut off.
-// A command that fails is retried with the same request id before any newer one, because it may have been applied.
+// flushRefusals writes the buffered rows to the ledger, batched by organization. Run calls it every five seconds. While
+// this node is partitioned, the rows stay buffered. A failed command is retried with the same request ID before any
+// newer one, because it may already have been applied.
 func (s *Service) flushRefusals(ctx context.Context) {
 	s.refusals.writing.Lock()
 	defer s.refusals.writing.Unlock()
@@ -162,8 +165,8 @@ func (s *Service) flushRefusals(ctx context.Context) {
 	s.sendRefusalCommands(ctx)
 }
 
-// queueRefusalCommands builds the commands for the refusals of one organization. There are none for a deleted connection, or if the ledger's
-// level does not support them yet.
+// queueRefusalCommands queues the commands that record one organization's refusals. It drops the rows if the
+// organization or connection was deleted, or if the ledger's level does not support refusals yet.
 func (s *Service) queueRefusalCommands(view *state.View, organization directory.OrganizationID, rows []directory.SignIn) {
 	if _, known := view.Organization(organization); !known || view.Level() < command.SecondLevel {
 		s.releaseRefusals(rows, recordDropped)
@@ -185,7 +188,7 @@ func (s *Service) queueRefusalCommands(view *state.View, organization directory.
 	}
 }
 
-// sendRefusalCommands writes the commands in order and reports whether all are gone.
+// sendRefusalCommands proposes the queued commands in order and reports whether the queue is now empty.
 func (s *Service) sendRefusalCommands(ctx context.Context) bool {
 	for len(s.refusals.unsent) > 0 {
 		c := s.refusals.unsent[0]

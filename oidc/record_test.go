@@ -13,7 +13,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-// flushAndListRefusals writes down what was gathered, and returns the refusals of acme, oldest first.
+// flushAndListRefusals flushes the buffered refusals and returns those in acme's log, oldest first.
 func (f *flow) flushAndListRefusals() []*directory.SignIn {
 	f.t.Helper()
 	f.service.flushRefusals(f.t.Context())
@@ -22,12 +22,13 @@ func (f *flow) flushAndListRefusals() []*directory.SignIn {
 	return rows
 }
 
-// unsolicitedCallback comes back to acme's connection with a state that nobody began.
+// unsolicitedCallback returns a callback for acme's connection whose state belongs to no sign-in.
 func unsolicitedCallback() Callback {
 	return Callback{Connection: connection, Values: url.Values{"state": {"x"}, "code": {"y"}}, UserAgent: flowAgent, Address: "192.0.2.7"}
 }
 
-// TestRefusalLog_recordsReferenceAndDetails: somebody who is refused finds the reference of the page in the organization's log, with what is known and nothing more.
+// Each refusal appears in the organization's sign-in log under the reference from the error page, with only the details
+// that are known.
 func TestRefusalLog_recordsReferenceAndDetails(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.addAccount("sub-nobody", "nobody@acme.example", nil)
@@ -49,7 +50,7 @@ func TestRefusalLog_recordsReferenceAndDetails(t *testing.T) {
 	wantRefusal(err, ReasonTransactionMissing, "provider connection  Firefox on Linux 192.0.2.7")
 	_, late := f.runUntilCallback(StartRequest{Connection: connection}, "nobody@acme.example")
 	f.Advance(transactionLifetime)
-	late.Connection = "" // to the shared address: the transaction tells
+	late.Connection = "" // shared redirect URI, so only the transaction identifies the connection
 	_, err = f.service.Finish(t.Context(), late)
 	wantRefusal(err, ReasonTransactionExpired, "provider connection  Firefox on Linux 192.0.2.7")
 	first := f.flushAndListRefusals()
@@ -82,7 +83,7 @@ func TestRefusalLog_recordsReferenceAndDetails(t *testing.T) {
 	}
 }
 
-// TestRefusalLog_mergesSimilarRefusals: over a bound refusals alike are counted in the first of them; another reason has a row of its own.
+// Above the limit, similar refusals are merged into the first matching row. A different reason still gets its own row.
 func TestRefusalLog_mergesSimilarRefusals(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	const many = maxUnmergedRefusals + 10
@@ -122,8 +123,8 @@ func TestRefusalLog_mergesSimilarRefusals(t *testing.T) {
 	}
 }
 
-// TestRefusalLog_retriesFailedWrite: a write that the ledger cannot take now is repeated, also when it was done and only its answer lost, and
-// what comes meanwhile follows.
+// A failed write is retried without creating duplicates, even if it was applied and only the response was lost.
+// Refusals that arrive in the meantime are written afterward.
 func TestRefusalLog_retriesFailedWrite(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	lost := func(command.Command) error { return directory.Unavailable(time.Second, nil, "no answer") }
@@ -143,7 +144,7 @@ func TestRefusalLog_retriesFailedWrite(t *testing.T) {
 	}
 }
 
-// TestRefusalLog_buffersWhilePartitioned: a node that is cut off forgets nobody; a write that is refused is given up; the older ledger takes none.
+// A partitioned node keeps its refusals buffered. They are dropped if the ledger rejects the write or is at level 1.
 func TestRefusalLog_buffersWhilePartitioned(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.Stop(time.Now())
@@ -153,7 +154,7 @@ func TestRefusalLog_buffersWhilePartitioned(t *testing.T) {
 	f.SetUnavailable(true)
 	_, err := f.service.Finish(t.Context(), callback)
 	f.wantRefusal(err, ReasonUnavailable)
-	_, err = f.service.Finish(t.Context(), unsolicitedCallback()) // of whom is not known now
+	_, err = f.service.Finish(t.Context(), unsolicitedCallback()) // the organization cannot be determined during the partition
 	f.wantRefusal(err, ReasonTransactionMissing)
 	f.service.flushRefusals(t.Context())
 	f.Advance(time.Minute)
@@ -182,7 +183,7 @@ func TestRefusalLog_buffersWhilePartitioned(t *testing.T) {
 	}
 }
 
-// TestRefusalBuffer_bounded: a node's buffer is limited, and dropped rows are counted.
+// A node's buffer has a size limit, and rows above it are reported as dropped.
 func TestRefusalBuffer_bounded(t *testing.T) {
 	buffer := newRefusalBuffer()
 	add := func(log, reason int) string {
@@ -216,7 +217,7 @@ func TestRefusalBuffer_bounded(t *testing.T) {
 	}
 }
 
-// TestRefusalBuffer_isSafeForConcurrentUse: nothing is lost between those who note and the one who takes.
+// No refusal is lost when add and drain run concurrently.
 func TestRefusalBuffer_isSafeForConcurrentUse(t *testing.T) {
 	buffer, total := newRefusalBuffer(), 0
 	count := func(logs map[logKey]*refusalLog) {
@@ -244,7 +245,7 @@ func TestRefusalBuffer_isSafeForConcurrentUse(t *testing.T) {
 	}
 }
 
-// A refusal reaches the log although its connection is deleted before it is written, and is found by the refused person's address.
+// A refusal is recorded, with the user's email address, even if its connection is deleted before the flush.
 func TestRefusalLog_survivesConnectionDeletion(t *testing.T) {
 	f := newFlow(t, command.SixthLevel)
 	f.addAccount("sub-nobody", "Nobody@acme.example", nil)

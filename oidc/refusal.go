@@ -10,11 +10,11 @@ import (
 	"domicile/internal/seal"
 )
 
-// Reason says precisely why a sign-in was refused: a code for logs, the organization's log of sign-ins and metric labels, never
-// for the page.
+// Reason is the precise cause of a refused sign-in. It appears in logs, metric labels and the organization's sign-in
+// log, but never on the error page.
 type Reason string
 
-// The reasons, in the order in which a callback is judged.
+// Refusal reasons, in the order in which a callback is validated.
 const (
 	ReasonRequest             Reason = "request_malformed"
 	ReasonNoConnection        Reason = "no_connection"
@@ -65,33 +65,33 @@ const (
 	ReasonNewcomerTaken       Reason = "newcomer_taken"
 	ReasonLinkConflict        Reason = "link_conflict"
 	ReasonReplayed            Reason = "replayed"
-	ReasonSubjectUnknown      Reason = "subject_unknown"   // of a revocation
-	ReasonSubjectProtected    Reason = "subject_protected" // of a revocation
+	ReasonSubjectUnknown      Reason = "subject_unknown"   // revocation requests only
+	ReasonSubjectProtected    Reason = "subject_protected" // revocation requests only
 	ReasonUnavailable         Reason = "unavailable"
 	ReasonInternal            Reason = "internal"
 )
 
-// Class groups reasons by what the person is told. Within a class the public text is the same.
+// Class groups reasons by the message that the user sees. All reasons in a class share the same public text.
 type Class uint8
 
 const (
-	// ClassInternal is a fault of ours.
+	// ClassInternal indicates an internal error.
 	ClassInternal Class = iota
-	// ClassInvalid is a request that no honest browser sends.
+	// ClassInvalid indicates a malformed request that a legitimate browser would not send.
 	ClassInvalid
-	// ClassUnknown is an address or organization without single sign-on here.
+	// ClassUnknown indicates that the email address or organization has no single sign-on in this region.
 	ClassUnknown
-	// ClassExpired is a sign-in that cannot be finished and has to be started again.
+	// ClassExpired indicates that the sign-in cannot be completed and must be restarted.
 	ClassExpired
-	// ClassProvider is an identity provider that refused, failed or answered something unacceptable.
+	// ClassProvider indicates that the identity provider denied the sign-in, failed, or sent an invalid response.
 	ClassProvider
-	// ClassNotProvisioned is a person whom the organization did not assign, or no longer does.
+	// ClassNotProvisioned indicates that the organization has not granted the user access, or has removed it.
 	ClassNotProvisioned
-	// ClassUnavailable is a temporary failure of this region.
+	// ClassUnavailable indicates a temporary failure in this region.
 	ClassUnavailable
 )
 
-// reasonClasses has a row per reason.
+// reasonClasses maps every reason to its class.
 var reasonClasses = map[Reason]Class{
 	ReasonRequest:             ClassInvalid,
 	ReasonNoConnection:        ClassUnknown,
@@ -148,10 +148,10 @@ var reasonClasses = map[Reason]Class{
 	ReasonInternal:            ClassInternal,
 }
 
-// Class returns the group of a reason.
+// Class returns the class that r belongs to.
 func (r Reason) Class() Class { return reasonClasses[r] }
 
-// kind returns the error kind that other services understand.
+// kind returns the directory error kind that corresponds to c.
 func (c Class) kind() directory.Kind {
 	switch c {
 	case ClassInvalid:
@@ -169,27 +169,28 @@ func (c Class) kind() directory.Kind {
 	}
 }
 
-// Refusal is the reason why a sign-in failed. It names no person and quotes no outside input.
+// Refusal is the error returned for a refused sign-in. Its message contains no personal data and no external input.
 type Refusal struct {
 	Reason    Reason
-	Reference string // eight letters and digits that the person can read out; the log line and the log of sign-ins have the same
-	Provider  string // where the provider answered with an error: the OAuth error code, from a fixed list
-	Err       error  // the cause, for errors.Is; never shown, never logged
+	Reference string // eight-character code shown to the user; also in the node's log and the sign-in log
+	Provider  string // OAuth error code that the IdP returned, if any; from a fixed list
+	Err       error  // underlying cause, for errors.Is; never displayed or logged
 
-	// CodeUsed: the code was sent to the provider, so this sign-in cannot be completed any more.
+	// CodeUsed reports whether the code was sent to the identity provider, in which case this sign-in can no longer be
+	// completed.
 	CodeUsed bool
-	// Connection is what this browser was signing in through, for another try; empty where that is not known.
+	// Connection is the connection that the sign-in used, for a retry. It is empty if unknown.
 	Connection directory.ConnectionID
-	// ReturnTo is the destination of that sign-in, also for another try.
+	// ReturnTo is the destination of the sign-in, for a retry.
 	ReturnTo string
-	// SelectAccount: the provider was told to ask for the account.
+	// SelectAccount reports whether the identity provider was asked to prompt for account selection.
 	SelectAccount bool
-	// Retry is a retry that is likely to succeed, and starts without asking the person; nil: there is none.
+	// Retry, if non-nil, is a new sign-in that is likely to succeed and should be started without prompting the user.
 	Retry *StartRequest
 
-	logConnection directory.ConnectionID // the sign-in's connection, if it is certain; for the sign-in log
-	logUser       directory.ResourceID   // the user that the identity matched; likewise
-	logEmail      string                 // the address that the provider sent; likewise
+	logConnection directory.ConnectionID // connection for the sign-in log, if known for certain
+	logUser       directory.ResourceID   // matched user, for the sign-in log
+	logEmail      string                 // email address sent by the IdP, for the sign-in log
 }
 
 // Error returns the reason and the reference.
@@ -197,7 +198,7 @@ func (r *Refusal) Error() string {
 	return "sign-in refused: " + string(r.Reason) + " (" + r.Reference + ")"
 }
 
-// Unwrap returns a *directory.Error of the matching kind.
+// Unwrap returns a *directory.Error of the matching kind, followed by the underlying cause, if any.
 func (r *Refusal) Unwrap() []error {
 	own := &directory.Error{Kind: r.Reason.Class().kind(), Detail: "the sign-in was refused, reference " + r.Reference}
 	if r.Err == nil {
@@ -206,33 +207,33 @@ func (r *Refusal) Unwrap() []error {
 	return []error{own, r.Err}
 }
 
-// refuse makes a refusal with a new reference.
+// refuse returns a Refusal with a new reference code.
 func refuse(reason Reason, cause error) *Refusal {
 	return &Refusal{Reason: reason, Reference: newReference(), Err: cause}
 }
 
-// withConnection adds the sign-in's connection.
+// withConnection sets the connection to record in the sign-in log and returns r.
 func (r *Refusal) withConnection(connection directory.ConnectionID) *Refusal {
 	r.logConnection = connection
 	return r
 }
 
-// withUser adds the user that an identity matched.
+// withUser sets the matched user to record in the sign-in log and returns r.
 func (r *Refusal) withUser(user directory.ResourceID) *Refusal {
 	r.logUser = user
 	return r
 }
 
-// newReference is short enough to read out on the phone.
+// newReference returns a random reference code that is short enough to read out over the phone.
 func newReference() string { return strings.ToUpper(seal.NewID()[:8]) }
 
-// measuredError is an error that says in numbers what was wrong.
+// measuredError is an error that provides numeric diagnostics, such as sizes and clock offsets.
 type measuredError interface {
 	error
 	LogAttrs() []slog.Attr
 }
 
-// diagnostics returns what was measured, as name=value with spaces between them.
+// diagnostics returns the numeric diagnostics of the underlying error as space-separated name=value pairs.
 func (r *Refusal) diagnostics() string {
 	m, ok := errors.AsType[measuredError](r.Err)
 	if !ok {
@@ -245,7 +246,8 @@ func (r *Refusal) diagnostics() string {
 	return strings.Join(list, " ")
 }
 
-// logRefusal writes codes, ids and numbers only: a provider's words and a callback's query never reach a log.
+// logRefusal logs a refusal using only codes, IDs and numbers. It never logs text from the identity provider or the
+// callback's query string.
 func (s *Service) logRefusal(ctx context.Context, message string, refusal *Refusal, connection directory.ConnectionID) {
 	attrs := []slog.Attr{slog.String("reason", string(refusal.Reason)), slog.String("reference", refusal.Reference)}
 	if m, ok := errors.AsType[measuredError](refusal.Err); ok {
@@ -260,7 +262,7 @@ func (s *Service) logRefusal(ctx context.Context, message string, refusal *Refus
 	s.deps.Logger.LogAttrs(ctx, slog.LevelWarn, message, attrs...)
 }
 
-// isID reports whether a path parameter may be logged: something of the shape of our ids.
+// isID reports whether s has the format of an ID, which makes it safe to log even if it comes from a URL path.
 func isID(s string) bool {
 	if s == "" || len(s) > 64 {
 		return false

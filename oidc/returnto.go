@@ -5,12 +5,15 @@ import (
 	"strings"
 )
 
-const maxReturnTo = 4 << 10 // an application's sealed request fits
+const maxReturnTo = 4 << 10 // large enough for an application's encrypted authorization request
 
-// SanitizeReturnTo returns target if a browser that follows it stays on this origin, and "/" otherwise. target must be a path of at
-// most 4 KiB of printable ASCII. It must start with exactly one slash and contain no second slash in a row, backslash, dot
-// segment or fragment, nor an encoded one or an encoded control character, in case the path is decoded once more (an overlong
-// slash begins with C0). A query may follow. It is checked when a sign-in starts and again when it ends.
+// SanitizeReturnTo returns target if redirecting to it keeps the browser on this origin, and "/" otherwise. It is
+// applied both when a sign-in starts and when it finishes.
+//
+// The target must be a path with an optional query, and consist of at most 4 KiB of printable ASCII. The path must
+// start with a slash and must not contain consecutive slashes, backslashes, dot segments or a fragment. Their
+// percent-encoded forms, encoded control characters and overlong UTF-8 sequences (such as %C0) are rejected too, in
+// case the path is decoded again.
 func SanitizeReturnTo(target string) string {
 	if !isSafePath(target) {
 		return "/"
@@ -37,7 +40,7 @@ func isSafePath(target string) bool {
 			return false
 		}
 	}
-	// A query is data, but some applications pass it on to a redirect of their own.
+	// Check the query too, because some applications use it in a redirect of their own.
 	folded = strings.ToLower(query)
 	for _, bad := range []string{"//", "%2f%2f", "%5c"} {
 		if strings.Contains(folded, bad) {

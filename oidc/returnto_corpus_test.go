@@ -18,7 +18,7 @@ func corpusBaseURL(t testing.TB) *url.URL {
 	return base
 }
 
-// TestAttack45_redirectCorpusStaysOnOrigin: no address of the corpus that leads a browser away is let through.
+// No target in the open redirect corpus can send a browser to another origin.
 func TestAttack45_redirectCorpusStaysOnOrigin(t *testing.T) {
 	base := corpusBaseURL(t)
 	for _, target := range redirect.Targets(corpusOrigin) {
@@ -29,10 +29,10 @@ func TestAttack45_redirectCorpusStaysOnOrigin(t *testing.T) {
 	}
 }
 
-// FuzzReturnTo_browser: whatever is let through, a browser stays.
+// FuzzReturnTo_browser checks that a browser stays on the origin for every accepted target.
 func FuzzReturnTo_browser(f *testing.F) {
 	targets := redirect.Targets(corpusOrigin)
-	for i := 0; i < len(targets); i += 20 { // a sample: each seed costs time before the search begins
+	for i := 0; i < len(targets); i += 20 { // use a sample, because each seed delays the start of fuzzing
 		f.Add(targets[i])
 	}
 	base := corpusBaseURL(f)

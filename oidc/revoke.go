@@ -10,37 +10,46 @@ import (
 	"domicile/fsm/state"
 )
 
-// Global Token Revocation (draft-parecki-oauth-global-token-revocation), as Okta's Universal Logout sends it.
+// This file implements Global Token Revocation (draft-parecki-oauth-global-token-revocation) as used by Okta's
+// Universal Logout. It is based on documentation and has not been verified against a live tenant.
 //
-// What Okta documents: the caller authenticates with a JWT of type global-token-revocation+jwt, signed with the key of its
-// ID tokens, with jti, iss (that of ID tokens), sub (our client id), aud (the address of this endpoint), exp (5 minutes
-// ahead), nbf (5 minutes ago) and iat; subjects come in the formats email (the default) and iss_sub. The name of the
-// subject's member differs: sub_id in the draft, subject in the draft's first versions and in Okta's own examples, so both
-// are read. What is not documented: whether a retry carries a new JWT (we insist on it), and which issuer iss_sub names
-// where the application is provisioned by SCIM (we know the connection's only). Nothing of it was seen from a live tenant.
-// Of what others send we know the draft alone, which leaves authentication open; sub is compared where it is there.
+// According to Okta, the caller authenticates with a JWT of type global-token-revocation+jwt that is signed with the
+// same key as its ID tokens. The claims are jti, iss (as in ID tokens), sub (our client ID), aud (the URL of this
+// endpoint), exp (5 minutes ahead), nbf (5 minutes ago) and iat. Subjects use the email (default) or iss_sub format.
+// The draft calls the subject member sub_id, while its early versions and Okta's examples call it subject, so both
+// names are accepted.
+//
+// Okta does not document whether a retry carries a new JWT. We apply each JWT only once. It also does not document
+// which issuer iss_sub names for an application provisioned by SCIM. We accept only the connection's issuer.
+//
+// For other identity providers we have only the draft, which leaves authentication unspecified, so sub is checked only
+// if present.
 const (
 	revocationType          = "global-token-revocation+jwt"
-	revocationTokenLifetime = 10 * time.Minute // of the caller's JWT, in both directions
+	revocationTokenLifetime = 10 * time.Minute // limit on both the age and the remaining lifetime of the caller's JWT
 )
 
-// subjectID names a person (RFC 9493 §3.2).
+// subjectID is a subject identifier as defined in RFC 9493 §3.2.
 type subjectID struct {
 	format        string
 	issuer, value string
 }
 
-// The formats that we know, and how long their values may be.
+// Supported subject identifier formats.
 const (
 	formatIssuerSubject = "iss_sub"
 	formatEmail         = "email"
 	formatOpaque        = "opaque"
 )
 
-// RevokeUser ends all sessions of a user of the connection's organization, at its provider's request. The token authenticates the caller, and the
-// body is the JSON request. The error is a *Refusal: ReasonRequest for a malformed request; ReasonTokenIssuer and ReasonTokenAudience for a valid
-// token with another purpose; ReasonSubjectUnknown; ReasonSubjectProtected; one of ClassUnavailable, ReasonProviderDown or ReasonProviderUnreadable
-// if the request can be retried; and any other for an invalid token.
+// RevokeUser ends all sessions of a user at the request of the connection's identity provider. The token authenticates
+// the caller, and body is the JSON request. The error is a *Refusal with one of these reasons:
+//   - ReasonRequest if the request is malformed
+//   - ReasonTokenIssuer or ReasonTokenAudience if the token is valid but meant for another purpose
+//   - ReasonSubjectUnknown if no user matches
+//   - ReasonSubjectProtected if the subject is ambiguous or is the root user
+//   - ReasonProviderDown, ReasonProviderUnreadable or a reason in ClassUnavailable if the request can be retried
+//   - any other reason if the token is invalid
 func (s *Service) RevokeUser(ctx context.Context, id directory.ConnectionID, token string, body []byte) error {
 	return s.reportLogout(ctx, logoutRevocation, id, s.revokeUser(ctx, id, token, body))
 }
@@ -79,7 +88,8 @@ func (s *Service) revokeUser(ctx context.Context, id directory.ConnectionID, tok
 	})
 }
 
-// validateRevocationClaims returns the token's id and end, and the reason why its claims are not acceptable, empty if they are.
+// validateRevocationClaims validates the claims of a revocation JWT and returns its ID and expiry. The returned reason
+// is empty if the claims are valid.
 func validateRevocationClaims(claims claimSet, now time.Time, connection *directory.Connection, audience string) (id string, expires time.Time, reason Reason) {
 	for _, forbidden := range []string{"nonce", "at_hash", "c_hash", "events"} {
 		if claims.has(forbidden) {
@@ -106,7 +116,8 @@ func validateRevocationClaims(claims claimSet, now time.Time, connection *direct
 	return id, expires, ""
 }
 
-// parseSubject reads the request: one subject identifier with the members of its format and no others.
+// parseSubject parses the body of a revocation request. The body must contain one subject identifier that has exactly
+// the members required by its format.
 func parseSubject(body []byte) (subjectID, bool) {
 	request, err := parseClaims(body)
 	if err != nil || request.has("sub_id") == request.has("subject") {
@@ -139,7 +150,8 @@ func parseSubject(body []byte) (subjectID, bool) {
 	return subject, ok && len(members) == wantMembers
 }
 
-// findUser looks for the person in the connection's organization, only among the users that its provider is responsible for.
+// findUser returns the user that s identifies. It considers only users for whom the connection's identity provider is
+// responsible.
 func (s *subjectID) findUser(o *state.Organization, connection *directory.Connection) (*directory.User, Reason) {
 	if s.format == formatEmail {
 		return findSubjectByEmail(o, connection, directory.Fold(strings.TrimSpace(s.value)))
@@ -160,7 +172,8 @@ func (s *subjectID) findUser(o *state.Organization, connection *directory.Connec
 	return nil, ReasonSubjectUnknown
 }
 
-// findSubjectByEmail finds the one user with an address as userName or primary e-mail. Several matches are ambiguous.
+// findSubjectByEmail returns the user whose userName or primary email address is address. It returns
+// ReasonSubjectProtected if several users match or the address is the root user's.
 func findSubjectByEmail(o *state.Organization, connection *directory.Connection, address string) (*directory.User, Reason) {
 	isManaged := func(user *directory.User) bool {
 		return user.Source == directory.SourceSCIM && !belongsToOtherConnection(o, connection, address) || hasLinkOnConnection(o, connection, user)
@@ -182,7 +195,7 @@ func findSubjectByEmail(o *state.Organization, connection *directory.Connection,
 	case found != nil:
 		return found, ""
 	case address == o.Record().RootEmail:
-		return nil, ReasonSubjectProtected // signs in without the provider, which has no say
+		return nil, ReasonSubjectProtected // the root user does not sign in through the IdP, so the IdP cannot sign them out
 	default:
 		return nil, ReasonSubjectUnknown
 	}

@@ -18,24 +18,24 @@ import (
 
 const transactionLifetime = 10 * time.Minute
 
-// Deps is what a Service needs. Proposer, Viewer, Keyring, Identity, Region and HTTP are required.
+// Deps holds the dependencies of a Service. Proposer, Viewer, Keyring, Identity, Region and HTTP are required.
 type Deps struct {
 	Proposer command.Proposer
 	Viewer   state.Viewer
 	Keyring  *seal.Keyring
-	Identity state.Identity   // region and cluster: bound into all that is sealed
-	Region   directory.Region // LoginURL's origin is where providers send browsers back to
-	HTTP     *http.Client     // the guarded client (egress); redirects must be off
-	Now      func() time.Time // nil = time.Now
-	Logger   *slog.Logger     // nil = silent
-	Metrics  *Metrics         // nil = measured, but not exported
-	Dev      bool             // plain-http development: no __Host- prefix, http endpoints allowed
+	Identity state.Identity   // region and cluster that all encrypted values are bound to
+	Region   directory.Region // redirect URIs use the origin of its LoginURL
+	HTTP     *http.Client     // client from package egress; must not follow redirects
+	Now      func() time.Time // defaults to time.Now
+	Logger   *slog.Logger     // if nil, logs are discarded
+	Metrics  *Metrics         // if nil, metrics are not exported
+	Dev      bool             // development mode: omit the __Host- cookie prefix and allow http endpoints
 }
 
-// Service signs people in. Safe for concurrent use.
+// Service signs users in through their identity providers. It is safe for concurrent use.
 type Service struct {
 	deps      Deps
-	origin    string // of the sign-in page
+	origin    string // origin of the sign-in page
 	box       *seal.Box
 	hints     *seal.Box
 	providers *provider.Client
@@ -43,10 +43,10 @@ type Service struct {
 	usedCodes *usedCodeSet
 	touches   *touchBuffer
 	refusals  *refusalBuffer
-	test      *testSignIn // nil: sign-ins count
+	test      *testSignIn // non-nil only for a test sign-in
 }
 
-// New makes a Service.
+// New returns a new Service.
 func New(deps Deps) *Service {
 	if deps.Now == nil {
 		deps.Now = time.Now
@@ -73,7 +73,8 @@ func New(deps Deps) *Service {
 	}
 }
 
-// Run does the background writes until ctx ends: the use of sessions, refusals, and providers' documents.
+// Run writes session activity, refusals and identity provider documents to the ledger in the background until ctx is
+// done.
 func (s *Service) Run(ctx context.Context) {
 	var group sync.WaitGroup
 	group.Go(func() { s.providers.Run(ctx) })
@@ -82,14 +83,15 @@ func (s *Service) Run(ctx context.Context) {
 	group.Wait()
 }
 
-// Flush writes the buffered refusals, for a stopping node. Like every write it waits a few seconds for a leader, and no longer than
-// ctx.
+// Flush writes the buffered refusals before a node shuts down. Like any write, it waits a few seconds for a leader, or
+// until ctx is done.
 func (s *Service) Flush(ctx context.Context) { s.flushRefusals(ctx) }
 
-// RefreshProviders asks the providers of all enabled connections for their documents, for the whole region (provider.Client.Refresh).
+// RefreshProviders refreshes the discovery documents and key sets of all enabled connections on behalf of the whole
+// region. See provider.Client.Refresh.
 func (s *Service) RefreshProviders(ctx context.Context) error { return s.providers.Refresh(ctx) }
 
-// runEvery calls do once in each pause, until ctx ends.
+// runEvery calls fn once per interval until ctx is done.
 func runEvery(ctx context.Context, interval time.Duration, fn func(context.Context)) {
 	ticker := time.NewTicker(interval)
 	defer ticker.Stop()
@@ -103,10 +105,10 @@ func runEvery(ctx context.Context, interval time.Duration, fn func(context.Conte
 	}
 }
 
-// serviceActor is the actor of commands that no person caused.
+// serviceActor is the actor for commands that are not issued on behalf of a user.
 const serviceActor = "oidc"
 
-// propose writes a command; that the ledger refuses it is an error.
+// propose submits a command to the ledger. It returns an error if the proposal fails or the ledger rejects the command.
 func propose(ctx context.Context, proposer command.Proposer, c command.Command) (command.Result, error) {
 	result, err := proposer.Propose(ctx, c)
 	if err == nil {

@@ -10,21 +10,23 @@ import (
 	"domicile/internal/seal"
 )
 
-// Principal is the person behind a session. The records are shared and immutable.
+// Principal identifies the user of a session. The records it points to are shared and must not be modified.
 type Principal struct {
-	// Kind says how the person signed in. A session of directory.SessionBreakGlass acts for the root user, on the settings of
-	// connections and nothing else: code that asks who is signed in for any other purpose has to refuse it.
+	// Kind is how the user signed in. A directory.SessionBreakGlass session acts as the root user, but only for
+	// managing connection settings. All other callers must reject it.
 	Kind         directory.SessionKind
-	Person       *directory.User // the break-glass person, if the organization has a user with that address; else nil
+	Person       *directory.User // for a break-glass session, the user with that email address, if any
 	User         *directory.User
 	Organization *directory.Organization
 	Session      *directory.Session
 }
 
-// Resolve finds the user of a session cookie, in this node's memory. Only a well-formed cookie that is not found there costs a
-// confirmed view: the session may have been opened on another node a moment ago. The error is a *directory.Error:
-// KindUnauthenticated if the cookie is not valid (unknown, expired, ended, user not active), KindUnavailable if this node is
-// cut off and cannot know. Answer the latter with 503, never with 401.
+// Resolve returns the principal for a session cookie. It reads this node's local view first. It falls back to a
+// confirmed view only for a well-formed cookie that is not found, since another node may have just opened the session.
+//
+// The error is a *directory.Error. KindUnauthenticated means that the session is unknown, expired or ended, or that the
+// user is inactive. KindUnavailable means that this node is partitioned and cannot tell. In that case callers must
+// respond with 503, never 401.
 func (s *Service) Resolve(ctx context.Context, cookieValue string) (Principal, error) {
 	principal, ok, err := s.resolveWithFreshness(ctx, cookieValue, state.Local())
 	if err == nil && !ok && strings.HasPrefix(cookieValue, s.SessionPrefix()) {
@@ -42,7 +44,7 @@ func (s *Service) Resolve(ctx context.Context, cookieValue string) (Principal, e
 	return principal, nil
 }
 
-// SessionPrefix is what every session cookie of this region begins with.
+// SessionPrefix returns the prefix of all session tokens in this region.
 func (s *Service) SessionPrefix() string { return "dom_" + s.deps.Identity.Region + "_session_" }
 
 func (s *Service) resolveWithFreshness(ctx context.Context, cookieValue string, f state.Freshness) (Principal, bool, error) {
@@ -82,8 +84,9 @@ func (s *Service) lookupSession(view *state.View, cookieValue string) (Principal
 	return principal, true
 }
 
-// Close ends the session of a cookie, on every node as soon as it applies. One that is not there is a no-op. The error is
-// a *directory.Error of KindUnavailable: then the session may still be open.
+// Close ends the session that a cookie refers to. It takes effect on each node as soon as that node applies the
+// command. Closing an unknown session is a no-op. An error is a *directory.Error of KindUnavailable and means that the
+// session may still be open.
 func (s *Service) Close(ctx context.Context, cookieValue string) error {
 	if cookieValue == "" {
 		return nil

@@ -85,7 +85,8 @@ func TestLedgerReason(t *testing.T) {
 	}
 }
 
-// BenchmarkResolve checks sessions in no order, as people come: among many, each check finds other memory.
+// BenchmarkResolve resolves sessions in random order, like real traffic, so that lookups in a large table miss the CPU
+// cache.
 func BenchmarkResolve(b *testing.B) {
 	for _, users := range []int{10_000, 100_000} {
 		b.Run(fmt.Sprint(users), func(b *testing.B) {

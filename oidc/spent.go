@@ -5,22 +5,23 @@ import (
 	"time"
 )
 
-// maxUsedCodes bounds the sign-ins that one generation of spent remembers.
+// maxUsedCodes is the maximum number of entries in each generation of a usedCodeSet.
 const maxUsedCodes = 100_000
 
-// usedCodeSet remembers the sign-ins whose code this node has sent to the provider, for as long as they could be replayed. The ledger knows
-// only successful ones, because anonymous callers must not write to it. So a browser that keeps the cookie that it was told to delete
-// gets one exchange from each node, and only with codes that the provider issued for this sign-in (PKCE, nonce).
+// usedCodeSet remembers the transactions whose code this node has sent to the identity provider, for as long as they
+// could be replayed. The ledger records only successful sign-ins, because anonymous callers must not be able to write
+// to it. A browser that keeps its transaction cookie after a failure therefore gets at most one exchange per node, and
+// PKCE and the nonce limit it to codes issued for that sign-in.
 type usedCodeSet struct {
 	mu       sync.Mutex
-	current  map[string]struct{} // by the transaction's id; guarded by mu, as the rest
-	previous map[string]struct{} // those of the generation before
+	current  map[string]struct{} // transaction IDs; mu guards this and the following fields
+	previous map[string]struct{} // transaction IDs of the previous generation
 	rotated  time.Time
 }
 
 func newUsedCodeSet() *usedCodeSet { return &usedCodeSet{current: make(map[string]struct{})} }
 
-// add notes a transaction; false when it was noted before.
+// add marks a transaction as used. It returns false if the transaction was already marked.
 func (s *usedCodeSet) add(transaction string, now time.Time) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -34,7 +35,7 @@ func (s *usedCodeSet) add(transaction string, now time.Time) bool {
 	return true
 }
 
-// contains reports whether a transaction was noted.
+// contains reports whether a transaction is marked as used.
 func (s *usedCodeSet) contains(transaction string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

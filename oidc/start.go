@@ -18,38 +18,39 @@ import (
 	"domicile/oidc/provider"
 )
 
-const maxHint = 254 // of an e-mail address, RFC 5321 §4.5.3.1
+const maxHint = 254 // maximum length of an email address (RFC 5321 §4.5.3.1)
 
-// StartRequest says who wants to sign in. Connection wins over OrganizationSlug, which wins over Issuer, which wins over
-// Email.
+// StartRequest holds the parameters for starting a sign-in. The connection is chosen by the first of Connection,
+// OrganizationSlug, Issuer and Email that is set.
 type StartRequest struct {
-	Email            string // decides by its domain only, also between an organization's connections, and becomes the login_hint
+	Email            string // its domain selects the connection, also within an organization; sent as login_hint
 	OrganizationSlug string
 	Connection       directory.ConnectionID
-	Issuer           string           // where the provider initiates it (Core §4): alone it must be of one enabled connection only
-	LoginHint        string           // that the provider gave; it goes back to the provider and nowhere else
-	ReturnTo         string           // where to go afterwards, target_link_uri too; anything unsafe becomes "/"
-	Requirements     AuthRequirements // of the application that the sign-in is for
-	Cookies          []*http.Cookie   // of the browser, to bound how many sign-ins it has under way
-	ExtraCookieBytes int              // bytes of the cookie that waits at ReturnTo, besides all others
-	UserAgent        string           // of the browser, of which its family is kept with a refusal
-	Address          string           // of the browser, likewise
+	Issuer           string           // for IdP-initiated sign-in (Core §4); on its own, must match exactly one enabled connection
+	LoginHint        string           // supplied by the IdP, and only ever sent back to it
+	ReturnTo         string           // destination after sign-in, or target_link_uri; unsafe values become "/"
+	Requirements     AuthRequirements // requirements of the application that requested the sign-in
+	Cookies          []*http.Cookie   // request cookies, used to limit concurrent sign-ins per browser
+	ExtraCookieBytes int              // size of an additional cookie that the caller sets for ReturnTo
+	UserAgent        string           // User-Agent header; the browser family is recorded with a refusal
+	Address          string           // client IP address; recorded with a refusal
 
-	retries int // automatic retries, including this one
+	retries int // number of automatic retries, including this one
 }
 
-// Redirect is where to send the browser, and the cookie to give it: Secure, HttpOnly, Path=/, SameSite=Lax.
+// Redirect holds the URL to send the browser to and the transaction cookie to set. The cookie must have the attributes
+// Secure, HttpOnly, Path=/ and SameSite=Lax.
 type Redirect struct {
 	URL         string
 	CookieName  string
 	CookieValue string
-	CrossSite   bool // the answer is a form that the provider's page posts: SameSite=None instead
+	CrossSite   bool // use SameSite=None instead, because the IdP responds with a form post
 	MaxAge      time.Duration
 	Drop        []string // names of older cookies to delete
 }
 
-// Start begins a sign-in. It does not depend on whether a person exists: only the domain of the address counts. It writes nothing
-// except, later, a refusal. The error is a *Refusal.
+// Start begins a sign-in. Its result does not reveal whether a user exists, because only the domain of the email
+// address is used. It writes nothing to the ledger, except that a refusal is recorded later. The error is a *Refusal.
 func (s *Service) Start(ctx context.Context, req StartRequest) (Redirect, error) {
 	redirect, refusal := s.start(ctx, req)
 	s.deps.Metrics.starts.WithLabelValues(outcomeLabel(refusal)).Inc()
@@ -111,8 +112,8 @@ func (s *Service) start(ctx context.Context, req StartRequest) (Redirect, *Refus
 	}, nil
 }
 
-// resolveConnection finds the connection to sign in through. If this node does not know it, it takes a confirmed view, because it may have
-// been created on another node a moment ago.
+// resolveConnection returns the connection to sign in through. If the local view has no match, it tries a confirmed
+// view, because the connection may have just been created on another node.
 func (s *Service) resolveConnection(ctx context.Context, req StartRequest) (*directory.Connection, *Refusal) {
 	for _, freshness := range []state.Freshness{state.Local(), state.Confirmed()} {
 		view, err := s.deps.Viewer.View(ctx, freshness)
@@ -129,13 +130,14 @@ func (s *Service) resolveConnection(ctx context.Context, req StartRequest) (*dir
 	return nil, refuse(ReasonNoConnection, nil)
 }
 
-// planAllowsSignIn reports whether the plan of a connection's organization includes sign-in.
+// planAllowsSignIn reports whether the plan of the connection's organization includes sign-in.
 func planAllowsSignIn(view *state.View, connection *directory.Connection) bool {
 	o, ok := view.Organization(connection.Organization)
 	return ok && view.Settings().Allows(o.Record().Plan).SignIn
 }
 
-// findConnection picks the connection: enabled, and for the address's domain where the organization has several.
+// findConnection returns the enabled connection that matches req. If the organization has several, the domain of the
+// email address selects one.
 func findConnection(view *state.View, req StartRequest) (*directory.Connection, bool) {
 	switch {
 	case req.Connection != "":
@@ -158,8 +160,8 @@ func findConnection(view *state.View, req StartRequest) (*directory.Connection, 
 	return o.ConnectionFor(domain)
 }
 
-// findConnectionByIssuer finds the one enabled connection to an issuer. If several organizations use that issuer, it cannot tell
-// which one the person belongs to.
+// findConnectionByIssuer returns the only enabled connection with the given issuer. It returns false if there are
+// several, since the issuer alone does not identify the user's organization.
 func findConnectionByIssuer(view *state.View, issuer string) (*directory.Connection, bool) {
 	if !view.ProviderUsed(issuer) {
 		return nil, false
@@ -177,8 +179,8 @@ func findConnectionByIssuer(view *state.View, issuer string) (*directory.Connect
 	return found, found != nil
 }
 
-// loginHint returns the account that the provider should expect. It is empty if the provider should ask, because Entra ID does not ask
-// if it also gets a hint.
+// loginHint returns the login_hint parameter. It returns "" if the user must select an account, because Entra ID skips
+// account selection when it receives a hint.
 func loginHint(connection *directory.Connection, req StartRequest) string {
 	hint := req.LoginHint
 	if hint == "" && emailDomain(req.Email) != "" {
@@ -191,8 +193,8 @@ func loginHint(connection *directory.Connection, req StartRequest) string {
 	return hint
 }
 
-// authorizationURL is the authentication request (Core §3.1.2.1, RFC 7636). Parameters that the provider's own endpoint
-// URL carries are kept.
+// authorizationURL returns the URL of the authentication request (Core §3.1.2.1, RFC 7636). It preserves any query
+// parameters of the authorization endpoint.
 func authorizationURL(meta *provider.Metadata, connection *directory.Connection, t *transaction, req StartRequest) string {
 	query := url.Values{
 		"response_type":         {"code"},
@@ -225,7 +227,8 @@ func authorizationURL(meta *provider.Metadata, connection *directory.Connection,
 	return meta.AuthorizationEndpoint + separator + query.Encode()
 }
 
-// scopeParam joins what every sign-in needs with the connection's own, each once.
+// scopeParam returns the scope parameter: the default scopes followed by the connection's additional scopes, without
+// duplicates.
 func scopeParam(connection *directory.Connection) string {
 	list := []string{"openid", "profile", "email"}
 	seen := map[string]bool{"openid": true, "profile": true, "email": true}

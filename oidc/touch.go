@@ -12,13 +12,13 @@ import (
 )
 
 const (
-	touchFlushInterval = 10 * time.Second // between two writings
-	touchWriteTimeout  = 10 * time.Second // for one, which may wait for a new leader
-	maxTouches         = 50_000           // sessions whose use waits to be written on this node
+	touchFlushInterval = 10 * time.Second // interval between flushes of session activity
+	touchWriteTimeout  = 10 * time.Second // timeout for one write, which may wait for a leader election
+	maxTouches         = 50_000           // maximum number of sessions with buffered activity on this node
 )
 
-// touchBuffer collects when sessions were last used, so that a request does not cause a write. What it holds is lost when the
-// process ends; the next use of the session is recorded instead.
+// touchBuffer buffers the time at which each session was last used, so that requests do not trigger writes. The buffer
+// is lost if the process exits, in which case the session's next use is recorded instead.
 type touchBuffer struct {
 	mu   sync.Mutex
 	uses map[directory.Hash]directory.Time // guarded by mu
@@ -28,7 +28,7 @@ func newTouchBuffer() *touchBuffer {
 	return &touchBuffer{uses: make(map[directory.Hash]directory.Time)}
 }
 
-// add keeps the last use of a session; false over the bound.
+// add records the latest use of a session. It returns false if the buffer is full.
 func (t *touchBuffer) add(hash directory.Hash, at directory.Time) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -39,7 +39,7 @@ func (t *touchBuffer) add(hash directory.Hash, at directory.Time) bool {
 	return true
 }
 
-// drain returns what was gathered, in commands of a bounded size, and forgets it.
+// drain empties the buffer and returns its contents as commands of at most command.MaxSessionUses entries each.
 func (t *touchBuffer) drain() []command.TouchSessions {
 	t.mu.Lock()
 	uses := t.uses
@@ -56,18 +56,19 @@ func (t *touchBuffer) drain() []command.TouchSessions {
 	return batches
 }
 
-// Touch notes that a session is used without its cookie, by an application.
+// Touch records activity on a session that an application uses without the session cookie.
 func (s *Service) Touch(session *directory.Session) { s.touch(session, s.now()) }
 
-// touch notes that a session is used, where that is worth a write.
+// touch buffers activity on a session, unless its last recorded use is recent enough.
 func (s *Service) touch(session *directory.Session, now directory.Time) {
 	if session.ShouldTouch(now) && !s.touches.add(session.Hash, now) {
 		s.deps.Metrics.touchesDropped.Inc()
 	}
 }
 
-// flushTouches writes the buffered uses every ten seconds. It waits while this node is cut off. Uses that could not be written are
-// buffered again; a repeat does no harm, because the ledger keeps only the latest use.
+// flushTouches writes the buffered session activity to the ledger. Run calls it every ten seconds. While this node is
+// partitioned, the activity stays buffered. Entries that fail to be written are buffered again. Duplicates are
+// harmless, because the ledger keeps only the latest use.
 func (s *Service) flushTouches(ctx context.Context) {
 	view, err := s.deps.Viewer.View(ctx, state.Local())
 	if err != nil {
@@ -75,7 +76,7 @@ func (s *Service) flushTouches(ctx context.Context) {
 	}
 	for _, batch := range s.touches.drain() {
 		if view.Level() < command.SecondLevel {
-			continue // the ledger does not take them yet
+			continue // not supported at this ledger level
 		}
 		if err := s.writeTouchBatch(ctx, &batch); err != nil {
 			s.deps.Logger.WarnContext(ctx, "uses of sessions wait to be noted", slog.Any("error", err))

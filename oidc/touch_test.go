@@ -20,7 +20,7 @@ func (f *flow) setSignInPolicy(policy directory.SignInPolicy) {
 
 const minute = directory.Time(60_000_000)
 
-// TestSession_lifetimeFollowsPolicyAndSessionExpiry: sessions live as long as the organization chose, or less where the provider says so.
+// A session lasts for the organization's session lifetime, unless the IdP's session_expiry claim is earlier.
 func TestSession_lifetimeFollowsPolicyAndSessionExpiry(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.addAlice(nil)
@@ -50,7 +50,7 @@ func TestSession_lifetimeFollowsPolicyAndSessionExpiry(t *testing.T) {
 	}
 }
 
-// TestSession_expiresWhenIdle: a session that is used lives on, and one that is not ends; uses are written together, and not each.
+// An active session stays open, and an idle one expires. Activity is written in batches, not on every request.
 func TestSession_expiresWhenIdle(t *testing.T) {
 	for _, idle := range []directory.Time{minute, 20 * minute} {
 		f := newFlow(t, command.SecondLevel)
@@ -63,7 +63,7 @@ func TestSession_expiresWhenIdle(t *testing.T) {
 		cookie := result.SessionToken.Reveal()
 		writes := f.FSM.View().Seq()
 		step := time.Duration(idle/3) * time.Microsecond
-		for range 6 { // twice the time without use
+		for range 6 { // twice the idle timeout in total
 			f.Advance(step)
 			for range 5 {
 				if _, err := f.service.Resolve(t.Context(), cookie); err != nil {
@@ -90,7 +90,7 @@ func TestSession_expiresWhenIdle(t *testing.T) {
 	}
 }
 
-// TestTouches_survivePartition: a node that is cut off writes nothing, and forgets nothing.
+// A partitioned node keeps session activity buffered and writes it after reconnecting.
 func TestTouches_survivePartition(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.addAlice(nil)
@@ -114,7 +114,7 @@ func TestTouches_survivePartition(t *testing.T) {
 	}
 }
 
-// TestTouches_areRetriedAfterElection: a use that an election kept from being written is written with the next ones.
+// Activity that could not be written during a leader election is written by the next flush.
 func TestTouches_areRetriedAfterElection(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.addAlice(nil)
@@ -156,7 +156,6 @@ func TestTouchBuffer_limitsSizeAndBatches(t *testing.T) {
 	}
 }
 
-// TestSessions_usersManageOnlyTheirOwn: a person sees and ends their own sessions and nobody else's.
 func TestSessions_usersManageOnlyTheirOwn(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.addAlice(nil)

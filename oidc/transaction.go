@@ -15,29 +15,31 @@ import (
 
 const (
 	transactionFormat = 1
-	maxTransactions   = 5       // of one browser at a time
-	maxCookieBytes    = 4 << 10 // what browsers keep
-	maxCookieHeader   = 7 << 10 // of all cookies together: nginx refuses 8 KiB, unless it is told otherwise
+	maxTransactions   = 5       // concurrent sign-ins per browser
+	maxCookieBytes    = 4 << 10 // browsers' size limit for one cookie
+	maxCookieHeader   = 7 << 10 // total size of all cookies; nginx rejects 8 KiB by default
 )
 
-// transaction is a sign-in in progress. It is stored only in a sealed cookie of the browser that started it: any node can finish it,
-// and no other browser can. Except for Fresh, it omits the parameters sent to the provider: they come from the connection, and a
-// sign-in fails if its connection has changed. So nodes of two releases read the same format.
+// transaction is a sign-in in progress. It is stored only in an encrypted cookie, so any node can finish it, but only
+// for the browser that started it.
+//
+// Except for Fresh, it omits the optional parameters that were sent to the identity provider. They are derived from the
+// connection, and the sign-in fails if the connection changes. This keeps the format compatible between releases.
 type transaction struct {
 	Format            int                    `json:"v"`
 	ID                string                 `json:"id"`
 	Region            string                 `json:"region"`
 	Connection        directory.ConnectionID `json:"conn"`
 	ConnectionVersion uint64                 `json:"rev"`
-	Trust             string                 `json:"trust,omitempty"` // of the connection; none: a node of the first release began it
+	Trust             string                 `json:"trust,omitempty"` // see Connection.TrustFingerprint; empty if started by a node running the first release
 	Issuer            string                 `json:"iss"`
 	State             string                 `json:"state"`
 	Nonce             string                 `json:"nonce"`
 	Verifier          string                 `json:"pkce"`
 	RedirectURI       string                 `json:"uri"`
 	ReturnTo          string                 `json:"to"`
-	Fresh             bool                   `json:"fresh,omitempty"` // the provider was told to authenticate the person again
-	Started           int64                  `json:"iat"`             // unix seconds, as Expires
+	Fresh             bool                   `json:"fresh,omitempty"` // the IdP was asked to reauthenticate the user
+	Started           int64                  `json:"iat"`             // Unix seconds, like Expires
 	Expires           int64                  `json:"exp"`
 }
 
@@ -45,7 +47,7 @@ func (t *transaction) startTime() time.Time { return time.Unix(t.Started, 0) }
 
 func (t *transaction) isExpired(now time.Time) bool { return now.Unix() >= t.Expires }
 
-// matchesConnection reports whether the settings of a connection that the sign-in depends on are the same as at its start.
+// matchesConnection reports whether the connection settings that the sign-in depends on are unchanged since it started.
 func (t *transaction) matchesConnection(connection *directory.Connection) bool {
 	if t.Trust == "" {
 		return connection.Version == t.ConnectionVersion
@@ -55,7 +57,8 @@ func (t *transaction) matchesConnection(connection *directory.Connection) bool {
 
 const transactionPrefix = "domicile_tx_"
 
-// transactionCookie names the cookie of a transaction after its state, so that parallel tabs do not disturb each other.
+// transactionCookie returns the name of a transaction's cookie. The name is derived from the state parameter, so that
+// sign-ins in parallel tabs do not overwrite each other.
 func (s *Service) transactionCookie(state string) string {
 	if s.test != nil {
 		return s.cookieName(testCookiePrefix + s.test.name)
@@ -64,14 +67,15 @@ func (s *Service) transactionCookie(state string) string {
 	return s.cookieName(transactionPrefix + base64.RawURLEncoding.EncodeToString(sum[:])[:10])
 }
 
-// sealTransaction encrypts the transaction for the cookie of this name.
+// sealTransaction encrypts a transaction and binds it to the given cookie name.
 func (s *Service) sealTransaction(name string, t *transaction) (string, error) {
 	return s.box.SealJSON(t, []byte(name))
 }
 
 var errTransaction = errors.New("not a login transaction of this region")
 
-// openTransaction decrypts what sealTransaction made for the same name in the same region and cluster.
+// openTransaction decrypts a transaction cookie. It fails unless the value was sealed for the same cookie name, region
+// and cluster.
 func (s *Service) openTransaction(name, value string) (*transaction, error) {
 	var t transaction
 	if err := s.box.OpenJSON(value, maxCookieBytes, []byte(name), &t); err != nil {
@@ -83,9 +87,9 @@ func (s *Service) openTransaction(name, value string) (*transaction, error) {
 	return &t, nil
 }
 
-// CookiesToDrop names the transaction cookies that a browser must drop before it gets another cookie of this size: those that no longer open
-// or have expired, and the oldest beyond the limits. A person who returns to one of them can still continue, because the state has
-// their destination.
+// CookiesToDrop returns the names of the transaction cookies to delete before setting a new cookie of newSize bytes.
+// These are the invalid and expired cookies, plus the oldest ones if the count or total size would exceed the limits. A
+// user who returns to a dropped sign-in can still continue, because the state parameter holds the destination.
 func (s *Service) CookiesToDrop(cookies []*http.Cookie, newSize int) []string {
 	type liveCookie struct {
 		name    string

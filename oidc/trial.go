@@ -19,17 +19,18 @@ const (
 	maxClaimLength   = 500 // bytes
 )
 
-// testSignIn is what a Service keeps of a sign-in that is only a test.
+// testSignIn holds the state of a test sign-in.
 type testSignIn struct {
 	name   string
 	claims []Claim
 }
 
-// Claim is a provider's claim about the person who signed in.
+// Claim is a claim that an identity provider made about the user during a test sign-in.
 type Claim struct{ Name, Value string }
 
-// ForTestSignIn returns the service on a temporary ledger, for one test sign-in. All checks run as usual, and sessions and links are written only
-// to that ledger. Nothing is logged or counted. The name distinguishes its callbacks from those of real sign-ins.
+// ForTestSignIn returns a new Service that runs one test sign-in against a temporary ledger. All checks run as usual,
+// but sessions and links are written only to that ledger, and no logs or metrics are recorded. The name distinguishes
+// the test's callback from those of real sign-ins.
 func (s *Service) ForTestSignIn(ledger interface {
 	command.Proposer
 	state.Viewer
@@ -41,7 +42,7 @@ func (s *Service) ForTestSignIn(ledger interface {
 	return sandbox
 }
 
-// FindTestSignIn returns the name of the test that a callback ends, if this browser began one.
+// FindTestSignIn returns the name of the test sign-in that a callback belongs to, if this browser started one.
 func (s *Service) FindTestSignIn(callback Callback) (string, bool) {
 	for _, cookie := range callback.Cookies {
 		name, ok := strings.CutPrefix(cookie.Name, s.cookieName(testCookiePrefix))
@@ -55,13 +56,15 @@ func (s *Service) FindTestSignIn(callback Callback) (string, bool) {
 	return "", false
 }
 
-// Claims returns the provider's claims in a test, by name; none unless its tokens were valid.
+// Claims returns the claims received during a test sign-in, sorted by name. The result is empty unless the ID token was
+// valid.
 func (s *Service) Claims() []Claim {
 	slices.SortFunc(s.test.claims, func(a, b Claim) int { return cmp.Compare(a.Name, b.Name) })
 	return s.test.claims
 }
 
-// recordClaims records the claims of a test. The first value of a claim wins, as in a sign-in.
+// recordClaims records the claims received during a test sign-in. As in a real sign-in, the first value of each claim
+// wins. It does nothing if t is nil.
 func (t *testSignIn) recordClaims(claims claimSet) {
 	if t == nil {
 		return
@@ -69,7 +72,7 @@ func (t *testSignIn) recordClaims(claims claimSet) {
 	for name, raw := range claims {
 		known := slices.ContainsFunc(t.claims, func(c Claim) bool { return c.Name == name })
 		if known || len(t.claims) == maxClaims || slices.Contains([]string{"nonce", "at_hash", "c_hash", "jti"}, name) {
-			continue // those say nothing about the person
+			continue // duplicate, over the limit, or not about the user
 		}
 		value, ok := claims.stringClaim(name)
 		if !ok {

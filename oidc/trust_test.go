@@ -11,7 +11,8 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// TestFlow_connectionUpdatedBeforeCallback: of what changes while somebody is at the provider, that counts on which the sign-in depends.
+// A connection update while the user is at the IdP fails the sign-in only if it changes a setting that the sign-in
+// depends on.
 func TestFlow_connectionUpdatedBeforeCallback(t *testing.T) {
 	for name, test := range map[string]struct {
 		change func(put *command.PutConnection)
@@ -48,7 +49,7 @@ func TestFlow_connectionUpdatedBeforeCallback(t *testing.T) {
 	}
 }
 
-// currentConnectionCommand is the command that puts the connection as it is.
+// currentConnectionCommand returns a PutConnection command with the test connection's current settings.
 func (f *flow) currentConnectionCommand() *command.PutConnection {
 	f.t.Helper()
 	conn, ok := f.FSM.View().Connection(connection)
@@ -61,7 +62,7 @@ func (f *flow) currentConnectionCommand() *command.PutConnection {
 	}
 }
 
-// TestFlow_connectionUpdatedWhileOpeningSession: the same holds for what changes after the last look, when the session is written.
+// A connection update that races with opening the session also fails the sign-in only if it changes a relevant setting.
 func TestFlow_connectionUpdatedWhileOpeningSession(t *testing.T) {
 	for name, test := range map[string]struct {
 		times  int
@@ -82,7 +83,7 @@ func TestFlow_connectionUpdatedWhileOpeningSession(t *testing.T) {
 				if _, ok := c.Payload.(*command.OpenSession); ok && remaining > 0 {
 					remaining--
 					put := f.currentConnectionCommand()
-					put.ClientSecret = f.sealSecret("newer still") // whatever changes, it has another version
+					put.ClientSecret = f.sealSecret("newer still") // ensures that the version changes
 					test.change(put)
 					f.mustApply(put)
 				}
@@ -101,7 +102,8 @@ func TestFlow_connectionUpdatedWhileOpeningSession(t *testing.T) {
 	}
 }
 
-// TestTransaction_withoutFingerprintFallsBackToVersion: nodes of the first release wrote no fingerprint; they go by the version, as we do for theirs.
+// Transactions from the first release have no trust fingerprint, so they are checked against the connection's version
+// instead.
 func TestTransaction_withoutFingerprintFallsBackToVersion(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.addAlice(nil)
@@ -144,8 +146,8 @@ func jsonKeys(t *testing.T, object []byte) (names []string) {
 	return names
 }
 
-// TestFlow_exchangesCodeOnlyOnce: one exchange for each sign-in, whatever its outcome. A sign-in that failed on our side before the code was sent can
-// be repeated.
+// Each sign-in gets one code exchange, whatever its outcome. A sign-in that failed locally before the code was sent can
+// be retried.
 func TestFlow_exchangesCodeOnlyOnce(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.addAlice(nil)
@@ -170,7 +172,7 @@ func TestFlow_exchangesCodeOnlyOnce(t *testing.T) {
 	if n := f.provider.Count(oidctest.EndpointToken); n != 0 {
 		t.Errorf("the provider was asked %d times more", n)
 	}
-	f.mustSignIn("alice@acme.example") // another sign-in of the same browser is another matter
+	f.mustSignIn("alice@acme.example") // a new sign-in is unaffected
 }
 
 func TestUsedCodeSet(t *testing.T) {

@@ -17,32 +17,34 @@ import (
 )
 
 const (
-	maxTokenSize       = 256 << 10 // enough for people in a thousand groups, which are ignored
-	maxProviderJWTSize = 32 << 10  // of a provider's other JWTs
+	maxTokenSize       = 256 << 10 // large enough for an ID token that lists a thousand groups, which are ignored
+	maxProviderJWTSize = 32 << 10  // size limit for logout tokens and revocation JWTs
 	maxSubject         = 255       // Core §2
 
-	// clockDrift is how far a provider's clock may be from ours. The nonce, not the time, ties a token to its sign-in.
+	// clockDrift is the maximum allowed skew between an identity provider's clock and ours. It can be generous because
+	// the nonce, not the time, binds a token to its sign-in.
 	clockDrift = 5 * time.Minute
-	// clockSlack is by how much two moments of one clock may be in the wrong order.
+	// clockSlack is the tolerance for comparing two timestamps that come from the same clock.
 	clockSlack = 60 * time.Second
 )
 
-// tokenExpectations is what an ID token has to match.
+// tokenExpectations holds the values that an ID token must match.
 type tokenExpectations struct {
 	issuer, clientID, nonce string
 	algorithms              []string
-	started                 time.Time // of the sign-in
+	started                 time.Time // when the sign-in started
 	accessToken, code       string    // for at_hash and c_hash
-	maxAge                  int64     // seconds that were asked for; 0: none
-	acrValues               []string  // acr values of which one was asked for; none: any will do
+	maxAge                  int64     // requested max_age in seconds; 0 if not requested
+	acrValues               []string  // acceptable acr values; if empty, any value is accepted
 }
 
-// verifyToken is the one place where an ID token is validated (Core §3.1.3.7). go-oidc checks signature, issuer and audience. This
-// function checks everything else, and repeats those checks, so that the reason of a refusal is known and a change in the library
-// cannot let anybody in. Times are checked only here, against the provider's clock.
+// verifyToken performs all ID token validation (Core §3.1.3.7). go-oidc checks the signature, issuer and audience. This
+// function repeats those checks and performs all the others, so that each refusal has a precise reason and a change in
+// the library cannot weaken validation. Timestamps are checked only here, allowing for the identity provider's clock
+// skew.
 //
-// The pinned algorithm is checked afterwards (Service.checkPinnedAlgorithm): only an otherwise valid token shows that the provider offers another
-// one.
+// The pinned algorithm is checked afterward, by checkPinnedAlgorithm, because only an otherwise valid token proves that
+// the identity provider offers a different algorithm.
 func (s *Service) verifyToken(ctx context.Context, p *provider.Provider, raw string, want tokenExpectations) (claims claimSet, alg string, refusal *Refusal) {
 	alg, id, refusal := checkTokenFormat(raw, want.algorithms)
 	if refusal != nil {
@@ -75,10 +77,10 @@ func (s *Service) verifyToken(ctx context.Context, p *provider.Provider, raw str
 	return claims, alg, nil
 }
 
-// tokenError describes a refused token in numbers.
+// tokenError describes a rejected token with numeric diagnostics only.
 type tokenError struct {
 	size   int      // bytes
-	claims claimSet // nil: they were not read
+	claims claimSet // nil if the claims were not parsed
 	now    time.Time
 	cause  error
 }
@@ -89,7 +91,8 @@ func (e *tokenError) Error() string { return "the token is not acceptable" }
 // Unwrap returns the cause.
 func (e *tokenError) Unwrap() error { return e.cause }
 
-// LogAttrs returns the size, how many audiences there are, and the times, in seconds from our clock.
+// LogAttrs returns the token's size, its number of audiences, and its timestamps as offsets in seconds from the local
+// clock.
 func (e *tokenError) LogAttrs() []slog.Attr {
 	measures := []slog.Attr{slog.Int("bytes", e.size)}
 	if e.claims == nil {
@@ -104,8 +107,8 @@ func (e *tokenError) LogAttrs() []slog.Attr {
 	return measures
 }
 
-// checkTokenFormat looks at the token before any key is touched: compact serialization, size, algorithm, type. A token may always
-// be of no type or of type JWT, and of the types that are named besides.
+// checkTokenFormat validates a token's compact serialization, size, algorithm and type before any key is used. It
+// returns the algorithm and the key ID. The typ header must be absent, JWT, or one of types.
 func checkTokenFormat(raw string, algorithms []string, types ...string) (alg, keyID string, refusal *Refusal) {
 	if len(raw) > maxTokenSize || strings.Count(raw, ".") != 2 {
 		return "", "", refuse(ReasonTokenForm, &tokenError{size: len(raw)})
@@ -133,7 +136,7 @@ func checkTokenFormat(raw string, algorithms []string, types ...string) (alg, ke
 	return alg, keyID, nil
 }
 
-// parseHeader reads a token's header, before any verification.
+// parseHeader parses a token's header without verifying the token.
 func parseHeader(raw string) (claimSet, error) {
 	head, _, _ := strings.Cut(raw, ".")
 	text, err := base64.RawURLEncoding.DecodeString(head)
@@ -143,7 +146,7 @@ func parseHeader(raw string) (claimSet, error) {
 	return parseClaims(text)
 }
 
-// validateIDTokenClaims returns the reason why the claims are not acceptable, empty if they are.
+// validateIDTokenClaims returns the reason why an ID token's claims are invalid, or "" if they are valid.
 func validateIDTokenClaims(claims claimSet, alg string, now time.Time, want tokenExpectations) Reason {
 	if claims.has("events") {
 		return ReasonTokenType // a logout token or security event (RFC 8417), not an ID token
@@ -170,7 +173,8 @@ func validateIDTokenClaims(claims claimSet, alg string, now time.Time, want toke
 	return validateAuthentication(claims, now, want)
 }
 
-// issuedBy reports whether the token's issuer is this one. Google may omit the scheme of its own, as it documents.
+// issuedBy reports whether the iss claim matches issuer. Google's issuer also matches without the scheme, since Google
+// documents both forms.
 func issuedBy(claims claimSet, issuer string) bool {
 	iss, _ := claims.stringClaim("iss")
 	return iss == issuer || issuer == googleIssuer && "https://"+iss == googleIssuer
@@ -178,16 +182,17 @@ func issuedBy(claims claimSet, issuer string) bool {
 
 const googleIssuer = "https://accounts.google.com"
 
-// issuedTo reports whether a token was issued to a client. A token may have further audiences if it names its authorized party
-// (Core §3.1.3.7, steps 3 to 5): a token that another client requested names that client, or none.
+// issuedTo reports whether a token was issued to client. A token with additional audiences is accepted only if its azp
+// claim names client (Core §3.1.3.7, steps 3 to 5). A token that another client requested would name that client or
+// have no azp claim.
 func issuedTo(claims claimSet, client string) bool {
 	audience := claims.audience()
 	party, _ := claims.stringClaim("azp")
 	return slices.Contains(audience, client) && (party == client || !claims.has("azp") && len(audience) == 1)
 }
 
-// validateAuthentication checks that the person authenticated as requested (Core §3.1.3.7 steps 12 and 13), and that the provider's
-// session has not ended.
+// validateAuthentication checks that the user authenticated as requested (Core §3.1.3.7, steps 12 and 13), and that the
+// session at the identity provider has not expired.
 func validateAuthentication(claims claimSet, now time.Time, want tokenExpectations) Reason {
 	slack := int64(clockSlack / time.Second)
 	drift := estimateDrift(claims, now, want.started)
@@ -195,7 +200,7 @@ func validateAuthentication(claims claimSet, now time.Time, want tokenExpectatio
 	if claims.has("auth_time") && (!ok || authTime > now.Unix()+max(drift, 0)+slack) {
 		return ReasonTokenAuthTime
 	}
-	// The provider judges the age when it is asked, which was after the sign-in began.
+	// The identity provider evaluates max_age when it receives the request, which is after the sign-in started.
 	if want.maxAge > 0 && (!ok || authTime < want.started.Unix()+drift-want.maxAge-slack) {
 		return ReasonTokenAuthTime
 	}
@@ -208,8 +213,8 @@ func validateAuthentication(claims claimSet, now time.Time, want tokenExpectatio
 	return ""
 }
 
-// estimateDrift estimates by how many seconds the provider's clock is ahead of ours, negative if it is behind: a token that has just arrived
-// was issued between the start of the sign-in and now.
+// estimateDrift estimates how many seconds the identity provider's clock is ahead of ours. The result is negative if it
+// is behind. The estimate assumes that the token was issued between the start of the sign-in and now.
 func estimateDrift(claims claimSet, now, started time.Time) int64 {
 	issued, ok := claims.numericDate("iat")
 	switch {
@@ -222,7 +227,8 @@ func estimateDrift(claims claimSet, now, started time.Time) int64 {
 	}
 }
 
-// formatClockOffset returns the provider's clock offset, if it is more than network delay can explain.
+// formatClockOffset formats the identity provider's clock offset for the sign-in log. It returns "" if network delay
+// could explain the offset.
 func formatClockOffset(claims claimSet, now time.Time) string {
 	issued, _ := claims.numericDate("iat")
 	if off := issued - now.Unix(); max(off, -off) > int64(clockSlack/time.Second) {
@@ -231,7 +237,8 @@ func formatClockOffset(claims claimSet, now time.Time) string {
 	return ""
 }
 
-// hasValidTimestamps checks exp, iat and nbf. A token made before the sign-in began belongs to another one.
+// hasValidTimestamps reports whether exp, iat and nbf are valid. A token that was issued before the sign-in started is
+// invalid, because it belongs to a different sign-in.
 func hasValidTimestamps(claims claimSet, now, started time.Time) bool {
 	drift := int64(clockDrift / time.Second)
 	issued, ok := claims.numericDate("iat")
@@ -249,7 +256,8 @@ func hasValidTimestamps(claims claimSet, now, started time.Time) bool {
 	return ok && from <= now.Unix()+drift
 }
 
-// hashMatches checks at_hash or c_hash where the provider sent one (Core §3.1.3.6): the left half of the value's hash.
+// hashMatches reports whether the at_hash or c_hash claim equals the left half of the hash of value (Core §3.1.3.6). It
+// returns true if the claim is absent.
 func hashMatches(claims claimSet, name, alg, value string) bool {
 	if !claims.has(name) {
 		return true

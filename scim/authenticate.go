@@ -11,35 +11,38 @@ import (
 	"domicile/internal/seal"
 )
 
-// Caller is what is known of a request before it is authenticated.
+// Caller describes the sender of a request that has not been authenticated yet.
 type Caller struct {
-	Authorization string // the header (RFC 6750 §2.1)
-	RequestID     string // by which logs and the answer's headers know the request
-	UserAgent     string // the header
-	IP            string // from where it came
+	Authorization string // Authorization header (RFC 6750 §2.1)
+	RequestID     string // identifies the request in logs and response headers
+	UserAgent     string // User-Agent header
+	IP            string // client IP address
 }
 
-// Actor is who asks: a token of one organization, and the request that it came with. It is good for that request only.
+// Actor is an authenticated caller. It identifies the organization, the SCIM token and the request, and is valid for
+// that request only.
 type Actor struct {
 	Organization directory.OrganizationID
 	Token        directory.TokenID
 	Profile      directory.Profile
 	RequestID    string
-	Client       string // the product of the User-Agent
-	Rate         int    // requests per second that the organization may send to a node; 0 is unlimited
+	Client       string // product name from the User-Agent header
+	Rate         int    // requests per second that the organization may send to a node; 0 means unlimited
 
-	firstUse bool           // nobody has used the token before, as far as this node knows
-	types    *resourceTypes // of the organization, as this node knew them when the request came; nil: not looked up
-	level    uint64         // of the ledger then
+	firstUse bool           // the token has not been used before, as far as this node knows
+	types    *resourceTypes // the organization's resource types when the request arrived; nil if not loaded
+	level    uint64         // ledger level when the request arrived
 }
 
-// Authenticate checks a token against the organization that the URL names. Whatever is wrong with it, the caller learns
-// only that it is not accepted; a token that says it was made in another region is told where to go, without looking
-// anything up. A good token of an organization that is not served is told why: 404 where SCIM is not active, 403 where the
-// plan leaves it out, 503 while it is paused. KindUnavailable when this node may not answer.
+// Authenticate verifies a SCIM token for the organization in the URL. The error does not reveal why a token was
+// rejected, except that a token issued in another region is pointed to that region, which requires no lookup. If the
+// token is valid but SCIM is unavailable for the organization, the status tells why: 404 if SCIM is not active, 403 if
+// the plan does not include it, and 503 while it is paused. The error is of KindUnavailable if this node cannot serve
+// requests.
 //
-// Tokens are looked up in the node's own memory. Only a refusal of what could be ours costs a confirmed view, because some
-// refusals make identity providers stop: what is missing may have been made on another node a moment ago.
+// Tokens are looked up in the node's local view. Before a token in our own format is rejected, it is looked up again in
+// a confirmed view, because another node may have just created it, and some rejections make identity providers stop
+// provisioning.
 func (e *Engine) Authenticate(ctx context.Context, org directory.OrganizationID, c Caller) (Actor, error) {
 	bearer, ok := parseBearer(c.Authorization)
 	if !ok {
@@ -59,14 +62,14 @@ func (e *Engine) Authenticate(ctx context.Context, org directory.OrganizationID,
 	}
 	e.Recorder.RecordUse(org, actor.Token, e.now(), c.IP)
 	if actor.firstUse {
-		e.Recorder.FlushNewUses() // its owner waits to see it
+		e.Recorder.FlushNewUses() // the administrator is waiting to see that the token works
 	}
 	actor.RequestID, actor.Client = c.RequestID, userAgentProduct(c.UserAgent)
 	return actor, nil
 }
 
-// parseBearer reads the token from the header. Administrators type the word Bearer, quotes or angle brackets into a field that
-// adds the word itself.
+// parseBearer extracts the token from an Authorization header. It tolerates a repeated "Bearer", quotes and angle
+// brackets, because administrators type them into fields that already add the prefix.
 func parseBearer(header string) (token string, ok bool) {
 	fields := strings.Fields(header)
 	for len(fields) > 0 && strings.EqualFold(strings.TrimSuffix(fields[0], ":"), "Bearer") {
@@ -101,16 +104,16 @@ func (e *Engine) lookupActor(ctx context.Context, org directory.OrganizationID, 
 	return actor, err
 }
 
-// newActor is an actor of an organization without a token.
+// newActor returns an Actor for the organization, without a token.
 func (e *Engine) newActor(o *state.Organization) (Actor, error) {
 	t, err := e.types.get(o)
 	return Actor{Organization: o.Record().ID, Profile: o.Record().Profile, types: t}, err
 }
 
-// pausedRetrySeconds is when identity providers are asked to come back to an organization that is paused.
+// pausedRetrySeconds is the Retry-After value for an organization whose provisioning is paused.
 const pausedRetrySeconds = 300
 
-// checkAvailable refuses the requests of an organization that may not use SCIM now.
+// checkAvailable returns an error if the organization cannot use SCIM at the moment.
 func checkAvailable(o *directory.Organization, settings *directory.Settings) error {
 	switch settings.SCIMBlockOf(o) {
 	case directory.SCIMBlockedByState:
@@ -127,11 +130,12 @@ func checkAvailable(o *directory.Organization, settings *directory.Settings) err
 	return nil
 }
 
-// movedRetrySeconds is when identity providers are asked to come back while a load balancer learns of a move.
+// movedRetrySeconds is the Retry-After value while a load balancer has not yet picked up a move.
 const movedRetrySeconds = 30
 
-// movedError refuses the requests of an organization that has left. It is no redirect, which would take token and data to another region, and no
-// 404 or 410, which providers take for a user who is gone.
+// movedError returns the error for an organization that has moved to another cluster. It is not a redirect, which would
+// send the token and the data to another region. It is not a 404 or 410 either, which identity providers interpret as a
+// deleted user.
 func (e *Engine) movedError(move *directory.Move) error {
 	to := &move.Other.Region
 	if to.URL == e.Region.URL {
@@ -157,7 +161,8 @@ func (e *Engine) wrongRegionError(id string) error {
 	return unauthenticatedError("")
 }
 
-// unauthenticatedError is the one 401; without a detail it says nothing about why.
+// unauthenticatedError returns the error for every 401 response. If detail is empty, it uses a generic message that
+// does not reveal the cause.
 func unauthenticatedError(detail string) error {
 	if detail == "" {
 		detail = "the bearer token is not accepted for this base URL; check the token and the URL, or create a new token"
@@ -165,10 +170,11 @@ func unauthenticatedError(detail string) error {
 	return directory.Errorf(directory.KindUnauthenticated, "", "%s", detail)
 }
 
-// maxClientLength bounds what is kept of a User-Agent.
+// maxClientLength is the maximum number of bytes stored from a User-Agent header.
 const maxClientLength = 80
 
-// userAgentProduct is what a User-Agent says before its comments (RFC 9110 §10.1.5): "Okta SCIM Client 1.0.0".
+// userAgentProduct returns the part of a User-Agent header before the first comment (RFC 9110 §10.1.5), such as "Okta
+// SCIM Client 1.0.0".
 func userAgentProduct(agent string) string {
 	agent, _, _ = strings.Cut(agent, "(")
 	agent = strings.TrimSpace(agent[:min(len(agent), maxClientLength)])

@@ -47,7 +47,7 @@ func TestAuthenticate(t *testing.T) {
 	for name, c := range map[string]struct {
 		org        directory.OrganizationID
 		header     string
-		wantDetail string // what the detail must tell
+		wantDetail string // substring of the detail; empty for the generic detail
 	}{
 		"nothing":               {w.org, "", "Authorization"},
 		"basic":                 {w.org, "Basic dGVzdDp0ZXN0", "Authorization"},
@@ -88,7 +88,8 @@ func TestAuthenticate(t *testing.T) {
 	}
 }
 
-// A good token of an organization that is not served is told why, by the newest that any node knows.
+// TestAuthenticate_explainsWhySCIMIsUnavailable checks that a caller with a valid token learns why SCIM is unavailable
+// for its organization, and that other callers do not.
 func TestAuthenticate_explainsWhySCIMIsUnavailable(t *testing.T) {
 	w := newTestEnv(t)
 	w.ledger.MustApply("", &command.PutSettings{SettingsFields: command.SettingsFields{
@@ -125,7 +126,8 @@ func TestAuthenticate_explainsWhySCIMIsUnavailable(t *testing.T) {
 	}
 }
 
-// Each use of a token is told once, with where it came from; a refused one is not.
+// TestAuthenticate_recordsTokenUse checks that the time and IP address are recorded for an accepted token, but not for
+// a rejected one, and that the client name is taken from the User-Agent.
 func TestAuthenticate_recordsTokenUse(t *testing.T) {
 	w := newTestEnv(t)
 	w.Recorder = synclog.NewRecorder(w.ledger, w.Now, nil)

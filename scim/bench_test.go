@@ -14,7 +14,7 @@ const benchUser = `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User","urn
 	`"phoneNumbers":[{"value":"+1 555 0100","type":"work"}],` +
 	`"urn:ietf:params:scim:schemas:extension:enterprise:2.0:User":{"department":"Tooling","employeeNumber":"%[1]d"}}`
 
-// newBenchEnv has n users, each in one group of a hundred.
+// newBenchEnv returns a test environment with n users, in groups of 100.
 func newBenchEnv(b *testing.B, n int) (w *testEnv, ids []string) {
 	b.Helper()
 	w = newTestEnv(b)

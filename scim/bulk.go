@@ -11,22 +11,22 @@ import (
 	"domicile/scim/schema"
 )
 
-// The limits of one Bulk request, as the service provider's configuration states them.
+// Limits of a bulk request, as advertised in the service provider configuration.
 const (
 	MaxBulkOperations = 1000
 	MaxBulkBytes      = 1 << 20
 )
 
-// The schemas of Bulk messages (RFC 7644 §3.7).
+// Schema URIs of bulk messages (RFC 7644 §3.7).
 const (
 	BulkRequestURN  = "urn:ietf:params:scim:api:messages:2.0:BulkRequest"
 	BulkResponseURN = "urn:ietf:params:scim:api:messages:2.0:BulkResponse"
 )
 
-// bulkPrefix opens a reference to what another operation of the request creates.
+// bulkPrefix marks a reference to a resource that another operation in the same request creates.
 const bulkPrefix = "bulkId:"
 
-// bulkOperation is one operation of a Bulk request and what became of it.
+// bulkOperation is one operation of a bulk request, together with its result.
 type bulkOperation struct {
 	method  string
 	path    string
@@ -34,29 +34,30 @@ type bulkOperation struct {
 	version string
 	data    any
 
-	id         directory.ResourceID // of what a POST creates: chosen before anything is done, so that others can refer to it
-	references map[string]bool      // the bulkIds that it names, once somebody asked
-	done       bool                 // or under way
+	id         directory.ResourceID // ID of the resource that a POST creates; assigned up front so that other operations can refer to it
+	references map[string]bool      // bulkIds that the operation refers to; computed on first use
+	done       bool                 // started or finished
 	status     int
 	location   string
 	etag       string
 	failure    *Error
-	// parent is the operation that this one completes; it has no result of its own.
+	// parent is set if this operation adds the deferred members of another one. It then has no result of its own.
 	parent *bulkOperation
 }
 
-// bulkJob is one Bulk request being worked on.
+// bulkJob holds the state of a bulk request while it is processed.
 type bulkJob struct {
 	*request
 	operations   []*bulkOperation
-	posts        map[string]*bulkOperation // by bulkId
-	failOnErrors int                       // failOnErrors, 0 for no limit
+	posts        map[string]*bulkOperation // keyed by bulkId
+	failOnErrors int                       // 0 means no limit
 	failures     int
 }
 
-// Bulk answers POST /Bulk (RFC 7644 §3.7). Each operation is atomic, the whole is not. Operations are done as if in order, but
-// for those that refer to what a later one creates: they wait for it. Groups that refer to each other in a circle are
-// created without those members first, which are added as soon as they exist.
+// Bulk handles POST /Bulk (RFC 7644 §3.7). Each operation is atomic, but the request as a whole is not. The result is
+// the same as if the operations ran in order, except that an operation waits for any later operation that it refers to.
+// Groups with circular references are first created without the members in the cycle, which are added as soon as they
+// exist.
 func (e *Engine) Bulk(ctx context.Context, a Actor, body []byte) (resp Response, err error) {
 	r := e.newRequest(a, directory.SyncPost, opBulk, kinds)
 	defer r.finish(&resp, &err)
@@ -100,7 +101,7 @@ func (r *request) parseBulk(body []byte) (*bulkJob, error) {
 	return job, nil
 }
 
-// parseOperation takes one operation. Only what makes the request as a whole unreadable is an error here.
+// parseOperation parses one bulk operation. It only returns errors that invalidate the whole request.
 func (j *bulkJob) parseOperation(v any) (*bulkOperation, error) {
 	o, ok := v.(schema.Object)
 	if !ok {
@@ -124,7 +125,7 @@ func (j *bulkJob) parseOperation(v any) (*bulkOperation, error) {
 	return operation, nil
 }
 
-// getMember reads a member by name without letter case.
+// getMember returns the member of a JSON object with the given name, ignoring case, or nil if there is none.
 func getMember(o schema.Object, name string) any {
 	for key, v := range o {
 		if strings.EqualFold(key, name) {
@@ -134,8 +135,8 @@ func getMember(o schema.Object, name string) any {
 	return nil
 }
 
-// run does the operations. Those that refer to something still to come are put off until a round does nothing more;
-// then a group in a circle is created without the members that are missing.
+// run executes the operations in rounds, and postpones those that refer to a resource that has not been created yet. If
+// a round makes no progress, run breaks the cycle by creating a group without its pending members.
 func (j *bulkJob) run(ctx context.Context) {
 	for {
 		progress := false
@@ -157,7 +158,7 @@ func (j *bulkJob) run(ctx context.Context) {
 
 func (j *bulkJob) errorLimitReached() bool { return j.failOnErrors > 0 && j.failures >= j.failOnErrors }
 
-// pendingDependencies are the operations that must be done before this one.
+// pendingDependencies returns the operations that must still run before the given one.
 func (j *bulkJob) pendingDependencies(operation *bulkOperation) []*bulkOperation {
 	var pending []*bulkOperation
 	for id := range referencedBulkIDs(operation) {
@@ -168,7 +169,7 @@ func (j *bulkJob) pendingDependencies(operation *bulkOperation) []*bulkOperation
 	return pending
 }
 
-// referencedBulkIDs are the bulkIds that an operation names, in its path or in its data.
+// referencedBulkIDs returns the bulkIds that an operation refers to in its path or data.
 func referencedBulkIDs(operation *bulkOperation) map[string]bool {
 	if operation.references != nil {
 		return operation.references
@@ -199,8 +200,8 @@ func referencedBulkIDs(operation *bulkOperation) map[string]bool {
 	return found
 }
 
-// breakCycle does the first operation that waits, without the members that are missing, and then adds them one by one as
-// they come. It is false when nothing waits, or when failOnErrors was reached.
+// breakCycle runs the first waiting operation without its pending members, and queues a PATCH that adds them once they
+// exist. It returns false if no operation is waiting or failOnErrors has been reached.
 func (j *bulkJob) breakCycle(ctx context.Context) bool {
 	i := slices.IndexFunc(j.operations, func(operation *bulkOperation) bool { return !operation.done })
 	if i < 0 || j.errorLimitReached() {
@@ -210,7 +211,7 @@ func (j *bulkJob) breakCycle(ctx context.Context) bool {
 	pending := j.pendingDependencies(first)
 	data, isObject := first.data.(schema.Object)
 	if !isObject || first.method != "POST" || !isGroupsPath(first.path) {
-		j.runBatch(ctx, []*bulkStep{j.newStep(ctx, first)}) // it cannot be split: what it refers to is not there, and it says so
+		j.runBatch(ctx, []*bulkStep{j.newStep(ctx, first)}) // cannot be split, so it fails with an unresolved reference
 		return true
 	}
 	deferred := extractPendingMembers(data, pending)
@@ -228,7 +229,7 @@ func (j *bulkJob) breakCycle(ctx context.Context) bool {
 	return true
 }
 
-// extractPendingMembers takes the members that refer to missing operations out of a group's data, and returns them.
+// extractPendingMembers removes the members that refer to pending operations from a group's data, and returns them.
 func extractPendingMembers(data schema.Object, pending []*bulkOperation) []any {
 	var deferred []any
 	for key, v := range data {

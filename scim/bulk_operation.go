@@ -9,28 +9,29 @@ import (
 	"domicile/scim/schema"
 )
 
-// syncMethods are the methods that an operation can have.
+// syncMethods maps the methods allowed in a bulk operation to their values in the sync log.
 var syncMethods = map[string]directory.SyncMethod{
 	"POST": directory.SyncPost, "PUT": directory.SyncPut, "PATCH": directory.SyncPatch, "DELETE": directory.SyncDelete,
 }
 
-// bulkStep is an operation as a separate request, with its own entry in the sync log.
+// bulkStep runs one bulk operation as a separate request, with its own entry in the sync log.
 type bulkStep struct {
 	request
 	operation *bulkOperation
 	run       func(ctx context.Context) (Response, error)
-	// exclusive: no other step may run at the same time. Otherwise steps may run together if they have no claim in common.
+	// An exclusive step never runs concurrently with another step. Other steps may run concurrently if they have no
+	// claims in common. A claim is an ID, name or email address that the step affects.
 	exclusive bool
 	claims    []string
 
 	resp       Response
 	err        error
-	panicValue any // what it panicked with
+	panicValue any // nil unless run panicked
 }
 
-// newStep reads an operation whose references are all settled.
+// newStep prepares an operation for execution. The operations that it refers to must have finished, or the step fails.
 func (j *bulkJob) newStep(ctx context.Context, operation *bulkOperation) *bulkStep {
-	operation.done = true // before its references are resolved: it may name itself
+	operation.done = true // set before resolving references, because the operation may refer to itself
 	s := &bulkStep{request: j.newRequest(j.Actor, syncMethods[operation.method], opBulk, kinds), operation: operation}
 	if err := s.parse(ctx, j); err != nil {
 		s.run = func(context.Context) (Response, error) { return Response{}, err }
@@ -62,8 +63,8 @@ func (s *bulkStep) parse(ctx context.Context, j *bulkJob) error {
 	return s.selectHandler(ctx, id, Conditions{IfMatch: operation.version})
 }
 
-// selectHandler finds what does the operation, and what keeps others from going beside it: groups stay in their order, because who
-// changes from one to another must not be without both in between.
+// selectHandler sets the function that runs the operation, and determines which steps it conflicts with. Group
+// operations always run in order, so that a user who moves from one group to another is never in neither of them.
 func (s *bulkStep) selectHandler(ctx context.Context, id string, c Conditions) error {
 	s.exclusive, s.claims = s.kind == Groups, []string{id}
 	switch s.operation.method {
@@ -80,7 +81,7 @@ func (s *bulkStep) selectHandler(ctx context.Context, id string, c Conditions) e
 		s.claims = append([]string{user.UserNameKey, user.ExternalID}, user.Emails...)
 		return err
 	case "PUT":
-		s.exclusive = true // it may take a name that another one gives up
+		s.exclusive = true // it may use a name that an earlier operation releases
 		s.run = func(ctx context.Context) (Response, error) { return s.replace(ctx, id, &Query{}, c) }
 	case "PATCH":
 		s.exclusive = s.exclusive || containsName(s.operation.data, "userName")
@@ -93,7 +94,7 @@ func (s *bulkStep) selectHandler(ctx context.Context, id string, c Conditions) e
 	return nil
 }
 
-// resolve replaces the references to created resources by their ids, wherever they stand.
+// resolve returns a copy of v in which every bulkId reference is replaced with the ID of the created resource.
 func (j *bulkJob) resolve(v any) (any, error) {
 	var err error
 	switch v := v.(type) {
@@ -121,8 +122,8 @@ func (j *bulkJob) resolve(v any) (any, error) {
 	return v, nil
 }
 
-// resolveString replaces a reference, which may be a segment of a path. One that leads nowhere is a conflict (RFC 7644
-// §3.7.1).
+// resolveString replaces the bulkId references in text, which may be a path. A reference that cannot be resolved is a
+// conflict (RFC 7644 §3.7.1).
 func (j *bulkJob) resolveString(text string) (string, error) {
 	if !strings.Contains(text, bulkPrefix) {
 		return text, nil
@@ -142,7 +143,7 @@ func (j *bulkJob) resolveString(text string) (string, error) {
 	return strings.Join(segments, "/"), nil
 }
 
-// splitPath reads /Users, /Users/{id}, /Groups or /Groups/{id}.
+// splitPath parses a path of the form /Users, /Users/{id}, /Groups or /Groups/{id}.
 func splitPath(path string) (kind Kind, id string, err error) {
 	endpoint, id, _ := strings.Cut(strings.Trim(path, "/"), "/")
 	for kind := range kinds {
@@ -153,7 +154,7 @@ func splitPath(path string) (kind Kind, id string, err error) {
 	return kinds, "", &Error{Status: statusNotFound, Detail: "there is no endpoint " + schema.Quote(path)}
 }
 
-// renderResponse writes the results of what was done, in the order of the request (RFC 7644 §3.7.3).
+// renderResponse encodes the results of the executed operations in request order (RFC 7644 §3.7.3).
 func (j *bulkJob) renderResponse() []byte {
 	out := []byte(`{"schemas":["` + BulkResponseURN + `"],"Operations":[`)
 	first := true

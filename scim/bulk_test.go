@@ -47,7 +47,7 @@ func (a bulkResponse) statuses() (list []string) {
 	return list
 }
 
-// References may point forwards and in a circle (RFC 7644 §3.7.1).
+// TestBulk_resolvesForwardAndCircularReferences covers RFC 7644 §3.7.1.
 func TestBulk_resolvesForwardAndCircularReferences(t *testing.T) {
 	w := newTestEnv(t)
 	a := w.sendBulk(t,

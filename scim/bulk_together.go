@@ -11,12 +11,13 @@ import (
 	"domicile/scim/schema"
 )
 
-// maxConcurrentSteps is how many operations of Bulk requests are under way at a time on a node. They share entries of the log, and leave
-// room for others, however many such requests come.
+// maxConcurrentSteps is the maximum number of bulk operations that run at the same time on a node, across all requests.
+// Concurrent operations share log entries, and the limit leaves capacity for other writes.
 const maxConcurrentSteps = 128
 
-// nextBatch returns an operation and those after it that may go beside it, because in any order they do the same as one after
-// the other. They have one method, and neither refer to others nor claim the same.
+// nextBatch returns the steps for the operation at index start and for the following operations that can run
+// concurrently with it, because their order does not affect the result. These operations have the same method, no
+// bulkId references and no claims in common.
 func (j *bulkJob) nextBatch(ctx context.Context, start int) []*bulkStep {
 	first := j.newStep(ctx, j.operations[start])
 	steps, claimed := []*bulkStep{first}, make(map[string]bool)
@@ -41,7 +42,8 @@ func (j *bulkJob) nextBatch(ctx context.Context, start int) []*bulkStep {
 	return steps
 }
 
-// maxBatchSize is how many operations may go side by side, so that none is done after failOnErrors was reached.
+// maxBatchSize returns how many operations may run concurrently. The limit ensures that no operation runs after
+// failOnErrors has been reached.
 func (j *bulkJob) maxBatchSize() int {
 	switch {
 	case j.isDryRun:
@@ -52,7 +54,8 @@ func (j *bulkJob) maxBatchSize() int {
 	return maxConcurrentSteps
 }
 
-// tryClaim marks what a step claims, unless some of it is another one's already.
+// tryClaim adds the step's claims to claimed. It returns false, and adds nothing, if another step already holds one of
+// them.
 func (s *bulkStep) tryClaim(claimed map[string]bool) bool {
 	if slices.ContainsFunc(s.claims, func(text string) bool { return claimed[text] }) {
 		return false
@@ -63,7 +66,7 @@ func (s *bulkStep) tryClaim(claimed map[string]bool) bool {
 	return true
 }
 
-// containsName reports whether a name stands anywhere in a body, as a key or in a text.
+// containsName reports whether name occurs in any key or string of a JSON value, ignoring case.
 func containsName(v any, name string) bool {
 	switch v := v.(type) {
 	case string:
@@ -80,7 +83,7 @@ func containsName(v any, name string) bool {
 	return false
 }
 
-// runBatch does steps side by side, and then notes what became of each in their order.
+// runBatch runs the steps concurrently, and then records their results in order.
 func (j *bulkJob) runBatch(ctx context.Context, steps []*bulkStep) {
 	var wg sync.WaitGroup
 	for _, s := range steps {
@@ -89,7 +92,7 @@ func (j *bulkJob) runBatch(ctx context.Context, steps []*bulkStep) {
 			select {
 			case j.sharedState.bulkSlots <- struct{}{}:
 				defer func() { <-j.sharedState.bulkSlots }()
-			case <-ctx.Done(): // what runs now says so
+			case <-ctx.Done(): // run returns the context's error
 			}
 			s.resp, s.err = s.run(ctx)
 		})
@@ -97,7 +100,7 @@ func (j *bulkJob) runBatch(ctx context.Context, steps []*bulkStep) {
 	wg.Wait()
 	for _, s := range steps {
 		if s.panicValue != nil {
-			panic(s.panicValue) // in the request's own goroutine, where it ends no more than the request
+			panic(s.panicValue) // panic again in the request's goroutine, where only this request fails
 		}
 		j.quirks.Add(s.quirks)
 		s.recordOutcome(&s.resp, s.err)
@@ -106,14 +109,14 @@ func (j *bulkJob) runBatch(ctx context.Context, steps []*bulkStep) {
 	}
 }
 
-// recordResult notes what became of an operation.
+// recordResult stores the result of an operation.
 func (j *bulkJob) recordResult(ctx context.Context, operation *bulkOperation, resp *Response, err error) {
 	target := operation
 	if operation.parent != nil {
 		target = operation.parent
 	}
 	if err != nil {
-		if operation.parent != nil { // half a group must not stay behind a failure
+		if operation.parent != nil { // do not leave a partially created group behind
 			r := j.newRequest(j.Actor, directory.SyncDelete, opDelete, Groups)
 			_, deleteErr := r.delete(context.WithoutCancel(ctx), string(target.id), Conditions{})
 			err = errors.Join(err, deleteErr)

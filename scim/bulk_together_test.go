@@ -15,7 +15,8 @@ import (
 	"domicile/scim"
 )
 
-// New users who have nothing in common wait for the log together; of two with one name the first wins.
+// TestBulk_createsUnrelatedUsersConcurrently checks that unrelated new users are proposed concurrently, and that the
+// first of two users with the same name wins.
 func TestBulk_createsUnrelatedUsersConcurrently(t *testing.T) {
 	w := newTestEnv(t)
 	const users = 20
@@ -58,7 +59,8 @@ func (w *testEnv) userID(t *testing.T, name string) string {
 	return string(u.ID)
 }
 
-// What a Bulk request does is what its operations do one after the other, however the log orders what goes side by side.
+// TestBulk_matchesSequentialExecution checks that a bulk request has the same effect as running its operations one by
+// one, regardless of how the log orders concurrent operations.
 func TestBulk_matchesSequentialExecution(t *testing.T) {
 	for seed := range uint64(60) {
 		rng := rand.New(rand.NewPCG(seed, 0))
@@ -96,7 +98,7 @@ func TestBulk_matchesSequentialExecution(t *testing.T) {
 
 const existingUserCount = 8
 
-// createExistingUsers makes people whom operations change, and returns their ids by name.
+// createExistingUsers creates the users that the random operations change, and returns their IDs by name.
 func (w *testEnv) createExistingUsers(t *testing.T) map[string]string {
 	t.Helper()
 	ids := make(map[string]string)
@@ -107,10 +109,11 @@ func (w *testEnv) createExistingUsers(t *testing.T) map[string]string {
 	return ids
 }
 
-// operationFunc is an operation about the people with these ids.
+// operationFunc returns the JSON of a bulk operation, given the IDs of the existing users and the operation's index.
 type operationFunc func(ids map[string]string, number int) string
 
-// randomOperations makes runs of one method, about few people who share names, external ids and addresses.
+// randomOperations returns runs of operations with the same method. They affect a small set of users whose names,
+// external IDs and email addresses often collide.
 func randomOperations(rng *rand.Rand) []operationFunc {
 	var operations []operationFunc
 	for len(operations) < 40 {
@@ -146,7 +149,8 @@ func randomOperations(rng *rand.Rand) []operationFunc {
 	return operations
 }
 
-// describeUsers lists the people without what differs between worlds, and in which order external ids find them.
+// describeUsers lists the users, without the values that differ between environments, followed by the order in which a
+// lookup by external ID returns them.
 func (w *testEnv) describeUsers() (list []string) {
 	o := w.currentOrganization()
 	for u := range o.AllUsers() {
@@ -161,7 +165,8 @@ func (w *testEnv) describeUsers() (list []string) {
 	return list
 }
 
-// A fault of an operation ends its request, as outside of a Bulk request, and not the node.
+// TestBulk_propagatesPanicToCaller checks that a panic in an operation reaches the request's goroutine, so that it ends
+// the request and does not crash the node.
 func TestBulk_propagatesPanicToCaller(t *testing.T) {
 	w := newTestEnv(t)
 	w.ledger.BeforeApply(func(command.Command) error { panic("broken") })

@@ -6,7 +6,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// isSortedByName tells that everything of one kind is asked for in the order of its unique name, which the ledger keeps.
+// isSortedByName reports whether the query lists all resources of one type sorted by their unique name, which is an
+// order that the ledger maintains. It is false for cursor pagination.
 func (q *compiledQuery) isSortedByName() bool {
 	if len(q.plans) != 1 || q.plans[0].hasFilter() || q.useCursor {
 		return false
@@ -18,11 +19,11 @@ func (q *compiledQuery) isDescendingByName() bool {
 	return q.sortText == nameAttribute(q.plans[0].kind)+" descending"
 }
 
-// nameAttribute is the attribute that is unique in an organization.
+// nameAttribute returns the attribute of a resource type that is unique within an organization.
 func nameAttribute(kind Kind) string { return [kinds]string{"userName", "displayName"}[kind] }
 
-// listByName returns a page of everything in the order of names, without decoding or sorting. Backwards, the page is the
-// mirror image of one counted from the other end.
+// listByName returns a page of all resources in name order, without decoding or sorting them. For descending order, it
+// takes the corresponding page from the other end and reverses it.
 func listByName(o *state.Organization, q *compiledQuery, b *buffer) page {
 	kind := q.plans[0].kind
 	total := countRecords(o, kind)

@@ -9,15 +9,15 @@ import (
 func appendUint(out []byte, n uint64) []byte { return strconv.AppendUint(out, n, 10) }
 
 const (
-	// timeLength is how many bytes appendTime writes.
+	// timeLength is the number of bytes that appendTime appends.
 	timeLength = len("2026-01-31T12:00:00.000Z")
-	// maxTime is the end of the year 9999. Stamps of the leader are between it and the epoch.
+	// maxTime is the end of the year 9999. The leader's timestamps lie between the Unix epoch and maxTime.
 	maxTime directory.Time = 253402300799999999
 )
 
-// appendTime writes an instant as RFC 3339 with milliseconds, in UTC: 2026-01-31T12:00:00.000Z. Lists write two for each
-// resource, which is why this is not time.Format. Days are counted in eras of 400 years
-// whose years begin on the first of March.
+// appendTime appends t in RFC 3339 format, in UTC and with milliseconds: 2026-01-31T12:00:00.000Z. It avoids
+// time.Format for speed, because a list contains two timestamps for each resource. Days are counted in eras of 400
+// years, and years start on March 1.
 func appendTime(out []byte, t directory.Time) []byte {
 	const dayMillis = 24 * 60 * 60 * 1000
 	millis := int64(min(max(t, 0), maxTime)) / 1000
@@ -44,7 +44,7 @@ func appendTime(out []byte, t directory.Time) []byte {
 	return append(out, 'Z')
 }
 
-// digitPairs are the two digits of 0 to 99.
+// digitPairs holds the numbers 0 to 99 with two digits each.
 const digitPairs = "00010203040506070809" +
 	"10111213141516171819" +
 	"20212223242526272829" +

@@ -9,15 +9,16 @@ import (
 	"domicile/scim/schema"
 )
 
-// position is where a page ended: the last resource shown, and under an order its sort value as a small document.
+// position identifies the last resource of a page.
 type position struct {
 	kind      Kind
 	number    directory.Number
-	sortValue []byte // nil without an order
+	sortValue []byte // minimal document with the resource's sort value; nil if the list is not sorted
 }
 
-// cursor is a position in the answer to one question (RFC 9865 §2). It is kept by the client, sealed, and bound by AAD to
-// token and question, so it costs the service nothing and opens for nothing else.
+// cursor is a position in the results of a query (RFC 9865 §2). The client holds it in sealed form, so the service
+// stores nothing. The token and the query are the additional authenticated data (AAD), so a cursor cannot be used with
+// any others.
 type cursor struct {
 	issued directory.Time
 	count  int
@@ -26,11 +27,11 @@ type cursor struct {
 
 const (
 	cursorFormat = 1
-	// cursorTTL is how long a cursor is good for.
+	// cursorTTL is how long a cursor remains valid.
 	cursorTTL = time.Hour
 )
 
-// encodeCursor seals a cursor; its alphabet is that of RFC 3986's unreserved characters.
+// encodeCursor seals a cursor. The result contains only unreserved characters (RFC 3986).
 func (e *Engine) encodeCursor(c cursor, aad []byte) string {
 	plain := make([]byte, 0, 32+len(c.pos.sortValue))
 	plain = append(plain, cursorFormat, byte(c.pos.kind))
@@ -41,12 +42,12 @@ func (e *Engine) encodeCursor(c cursor, aad []byte) string {
 	return e.Cursors.SealText(plain, aad)
 }
 
-// decodeCursor opens what encodeCursor returned for the same token and query. Errors are those of RFC 9865 §2.1; another
-// client's cursor and an invalid one look the same.
+// decodeCursor opens a cursor that encodeCursor returned for the same token and query. It returns the errors of RFC
+// 9865 §2.1. Another client's cursor causes the same error as a malformed one.
 func (e *Engine) decodeCursor(text string, aad []byte, count int) (cursor, error) {
 	invalid := badRequest(schema.InvalidCursor, "the cursor is not one of this question; ask the question again from the start")
 	sealed, err := base64.RawURLEncoding.DecodeString(text)
-	if err != nil || base64.RawURLEncoding.EncodeToString(sealed) != text { // the decoder skips line breaks and spare bits
+	if err != nil || base64.RawURLEncoding.EncodeToString(sealed) != text { // the decoder ignores line breaks and trailing bits
 		return cursor{}, invalid
 	}
 	plain, err := e.Cursors.Open(nil, sealed, aad)
@@ -76,7 +77,7 @@ func (e *Engine) decodeCursor(text string, aad []byte, count int) (cursor, error
 	return c, nil
 }
 
-// cursorAAD is what a cursor is bound to: who asks, of what, and what exactly.
+// cursorAAD returns the data that a cursor is bound to: the organization, token, endpoint, filter and sort order.
 func (q *compiledQuery) cursorAAD(a Actor) []byte {
 	out := make([]byte, 0, 256)
 	for _, part := range []string{string(a.Organization), string(a.Token), q.scope, q.filterText, q.sortText} {

@@ -11,11 +11,11 @@ import (
 	"domicile/scim"
 )
 
-// membershipModel is the naive picture of who is in which group: ids of groups, each with the set of its members' ids.
+// membershipModel is the reference model of group membership. It maps each group ID to the set of its member IDs.
 type membershipModel map[string]map[string]bool
 
-// TestMembership_matchesModel: random sequences of PATCH, PUT, POST and DELETE leave every group with the members that plain sets have,
-// and every user with the groups that follow from them.
+// TestMembership_matchesModel checks that after random sequences of PATCH, PUT, POST and DELETE, every group has the
+// same members as in the model, and every user has the corresponding groups.
 func TestMembership_matchesModel(t *testing.T) {
 	for seed := range uint64(10) {
 		checkMembership(t, seed)
@@ -62,7 +62,8 @@ func (w *randomEnv) memberSet(t testing.TB, group string) map[string]bool {
 	return set
 }
 
-// groupsOf returns the groups that a member is in: directly, and through others only.
+// groupsOf returns the groups that a member belongs to directly, and those that it only belongs to through other
+// groups.
 func (c membershipModel) groupsOf(member string) (direct, indirect map[string]bool) {
 	direct, indirect = map[string]bool{}, map[string]bool{}
 	queue := []string{member}
@@ -82,7 +83,7 @@ func (c membershipModel) groupsOf(member string) (direct, indirect map[string]bo
 	return direct, indirect
 }
 
-// applyRandomChange does one random thing to the model and to the engine, and says what.
+// applyRandomChange applies one random change to both the model and the engine, and returns its description.
 func (w *randomEnv) applyRandomChange(t testing.TB, model membershipModel, users map[string]bool) string {
 	t.Helper()
 	groups, candidates := slices.Sorted(maps.Keys(model)), slices.Sorted(maps.Keys(users))
@@ -97,7 +98,7 @@ func (w *randomEnv) applyRandomChange(t testing.TB, model membershipModel, users
 	if w.IntN(12) == 0 {
 		return w.deleteResource(t, model, users, w.choose(candidates...))
 	}
-	candidates = slices.DeleteFunc(candidates, func(other string) bool { return other == id }) // no group is in itself
+	candidates = slices.DeleteFunc(candidates, func(other string) bool { return other == id }) // a group cannot contain itself
 	if w.IntN(12) == 0 {
 		members := w.pickSome(candidates)
 		r, err := w.Replace(context.Background(), w.actor, scim.Groups, id, []byte(groupJSON("g."+id, members...)), scim.Query{}, scim.Conditions{})
@@ -133,7 +134,7 @@ func setOf(ids []string) map[string]bool {
 	return set
 }
 
-// deleteResource deletes a user or a group: it is in no group any more.
+// deleteResource deletes a user or group from both the engine and the model, including its memberships.
 func (w *randomEnv) deleteResource(t testing.TB, model membershipModel, users map[string]bool, id string) string {
 	t.Helper()
 	kind := scim.Groups
@@ -154,7 +155,8 @@ func (w *randomEnv) deleteResource(t testing.TB, model membershipModel, users ma
 	return "delete " + id
 }
 
-// randomMembersOp does one random PATCH operation to a set of members and writes it as one of the clients does.
+// randomMembersOp applies a random PATCH operation to a set of members, and returns it as JSON in a form that real
+// clients use.
 func (w *randomEnv) randomMembersOp(members map[string]bool, candidates []string) string {
 	a, b := w.choose(candidates...), w.choose(candidates...)
 	list := fmt.Sprintf(`[{"$ref":null,"value":%q},{"value":%q}]`, a, b)

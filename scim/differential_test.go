@@ -14,7 +14,7 @@ import (
 	"domicile/scim/schema"
 )
 
-// randomEnv is a world with a random population, and the dice that made it.
+// randomEnv is a testEnv with random users and groups, and the random number generator that created them.
 type randomEnv struct {
 	*testEnv
 	*rand.Rand
@@ -36,14 +36,15 @@ func newRandomEnv(t testing.TB, seed uint64, users, groups int) *randomEnv {
 	return w
 }
 
-// Texts are drawn from few words, some of which differ in letter case, width or composition only.
+// sampleWords is the small vocabulary for random strings. Some of the words differ only in case, width or Unicode
+// composition.
 var sampleWords = []string{"jo", "Jo", "JOAN", "joanna", "Straße", "STRASSE", "ｊｏ", "é", "e\u0301", "É", "ﬁn", "a b", "z", "Ω", "ω"}
 
 func (w *randomEnv) randomWord() string { return sampleWords[w.IntN(len(sampleWords))] }
 
 func (w *randomEnv) choose(from ...string) string { return from[w.IntN(len(from))] }
 
-// randomUser is a random body of a user. Its name is unique, whatever the folding.
+// randomUser returns the JSON of a random user. Its userName is unique even after case folding.
 func (w *randomEnv) randomUser(i int) string {
 	o := schema.Object{"userName": fmt.Sprintf("%s.%d", w.randomWord(), i), "active": w.IntN(4) > 0}
 	for name, odds := range map[string]int{"externalId": 2, "displayName": 2, "title": 3, "nickName": 4} {
@@ -68,7 +69,7 @@ func (w *randomEnv) randomUser(i int) string {
 	return string(schema.Marshal(w.types[scim.Users], o))
 }
 
-// randomGroup is a random body of a group, some of whose members are groups.
+// randomGroup returns the JSON of a random group, whose members may include other groups.
 func (w *randomEnv) randomGroup(t testing.TB, i int) string {
 	t.Helper()
 	o := schema.Object{"schemas": []any{schema.GroupURN}, "displayName": fmt.Sprintf("%s.%d", w.randomWord(), i)}
@@ -87,7 +88,7 @@ func (w *randomEnv) randomGroup(t testing.TB, i int) string {
 	return string(schema.Marshal(w.types[scim.Groups], o))
 }
 
-// allResources reads every resource of a kind, in creation order, whole.
+// allResources returns the full representation of every resource of a type, in creation order.
 func (w *randomEnv) allResources(t testing.TB, kind scim.Kind) []schema.Object {
 	t.Helper()
 	r, err := w.List(context.Background(), w.actor, kind, scim.Query{HasCount: true, Count: scim.MaxPage})
@@ -111,8 +112,8 @@ func decodeResources(t testing.TB, r scim.Response) []schema.Object {
 	return list
 }
 
-// randomComparison is a random comparison that makes sense for its attribute more often than not. Half of them are ones that an
-// index could answer.
+// randomComparison returns a random comparison that is usually valid for its attribute. Many of the comparisons can use
+// an index.
 func (w *randomEnv) randomComparison(t testing.TB, kind scim.Kind) string {
 	t.Helper()
 	op := w.choose("eq", "eq", "eq", "ne", "co", "sw", "ew", "gt", "ge", "lt", "le", "pr")
@@ -136,7 +137,7 @@ func (w *randomEnv) randomComparison(t testing.TB, kind scim.Kind) string {
 	return name + " " + op + " " + string(schema.AppendString(nil, w.randomOperand(t, name)))
 }
 
-// randomOperand is a value to compare with: often one that is there.
+// randomOperand returns a value to compare the attribute with, often one that an existing resource has.
 func (w *randomEnv) randomOperand(t testing.TB, name string) string {
 	t.Helper()
 	existingValue := func(kind scim.Kind, path string) string {
@@ -165,7 +166,7 @@ func (w *randomEnv) randomOperand(t testing.TB, name string) string {
 	return w.randomWord()
 }
 
-// randomFilter is a random filter.
+// randomFilter returns a random filter expression, nested at most depth levels deep.
 func (w *randomEnv) randomFilter(t testing.TB, kind scim.Kind, depth int) string {
 	t.Helper()
 	switch n := w.IntN(10); {
@@ -183,7 +184,8 @@ func (w *randomEnv) randomFilter(t testing.TB, kind scim.Kind, depth int) string
 	return w.randomComparison(t, kind)
 }
 
-// TestList_matchesFullScan: what an index finds is what looking at every resource finds, filters and orders alike.
+// TestList_matchesFullScan checks that filtering and sorting with indexes gives the same results as examining every
+// resource.
 func TestList_matchesFullScan(t *testing.T) {
 	for seed := range uint64(8) {
 		checkAgainstFullScan(t, seed)
@@ -219,7 +221,7 @@ func checkAgainstFullScan(t *testing.T, seed uint64) {
 	}
 }
 
-// listAllPages asks a question page by page and returns the ids in the order of the answer.
+// listAllPages runs a query page by page, and returns the IDs in response order.
 func (w *randomEnv) listAllPages(t testing.TB, kinds []scim.Kind, q scim.Query, count, total int) (ids []string, err error) {
 	t.Helper()
 	q.HasCount, q.Count = true, count
@@ -249,7 +251,8 @@ func (w *randomEnv) runQuery(kinds []scim.Kind, q scim.Query) (scim.Response, er
 	return w.List(context.Background(), w.actor, kinds[0], q)
 }
 
-// naiveList looks at every resource, and sorts the matches as RFC 7644 §3.4.2.3 says.
+// naiveList is the reference implementation of a query. It examines every resource, and sorts the matches as specified
+// in RFC 7644 §3.4.2.3.
 func (w *randomEnv) naiveList(t testing.TB, kinds []scim.Kind, text, sortBy, sortOrder string) (ids []string, queryErr error) {
 	t.Helper()
 	types := make([]*schema.ResourceType, len(kinds))
@@ -296,7 +299,8 @@ func (w *randomEnv) naiveList(t testing.TB, kinds []scim.Kind, text, sortBy, sor
 	return ids, nil
 }
 
-// naiveKey is what a resource is sorted by: a folded text, a time or a boolean; nil for nothing.
+// naiveKey returns the sort key of a resource: a string (case-folded unless it is caseExact), a time or a boolean. It
+// returns nil if the resource has no value.
 func naiveKey(ref schema.Ref, o schema.Object) any {
 	a, v := ref.Attr, o[ref.Attr.Name]
 	if list, ok := v.([]any); ok {
@@ -326,7 +330,7 @@ func naiveKey(ref schema.Ref, o schema.Object) any {
 	return v
 }
 
-// naiveCompare compares two keys; what is missing comes last.
+// naiveCompare compares two sort keys. Missing values sort last.
 func naiveCompare(a, b any) int {
 	switch {
 	case a == nil && b == nil:
@@ -345,7 +349,8 @@ func naiveCompare(a, b any) int {
 	return strings.Compare(a.(string), b.(string))
 }
 
-// trickyFragments are what folding, trimming and the spellings of the ledger's search could get wrong.
+// trickyFragments are strings that case folding, trimming or the alternative spellings in the ledger's search index
+// could mishandle.
 var trickyFragments = []string{"jo", "JO", " ", "\t", "\u00a0", "a\nb", "Müller", "mueller", "MULLER", "u\u0308", "ß", "SS", "ﬃ", "ſ", "\u212a", "İ", "ı", "´", "\u0301", "Ꭰ", "ꭰ", "각", "\u1100\u1161", "Ǆ", "\"", "\\", "ø", "½"}
 
 func (w *randomEnv) randomTrickyString(minFragments int) string {
@@ -356,7 +361,8 @@ func (w *randomEnv) randomTrickyString(minFragments int) string {
 	return text + w.choose("", " ")
 }
 
-// What is part of a name or an address is found by the ledger's search, and is what looking at every resource finds.
+// TestList_substringFiltersMatchFullScan checks that substring filters on names and email addresses, which use the
+// ledger's search index, give the same results as examining every resource.
 func TestList_substringFiltersMatchFullScan(t *testing.T) {
 	w := newRandomEnv(t, 1, 0, 0)
 	for i := range 200 {
@@ -401,7 +407,8 @@ func TestList_substringFiltersMatchFullScan(t *testing.T) {
 	}
 }
 
-// The ledger's search knows names without the blanks around them, and with blanks for the ends of lines.
+// TestList_substringFiltersHandleWhitespace checks that filters on whitespace still work, although the ledger's search
+// index trims names and replaces newlines with spaces.
 func TestList_substringFiltersHandleWhitespace(t *testing.T) {
 	w := newRandomEnv(t, 1, 100, 0)
 	id := w.create(t, scim.Users, fmt.Sprintf(`{"schemas":[%q],"userName":"rare@x","displayName":" Zoë\n Quist "}`, schema.UserURN))

@@ -10,8 +10,9 @@ import (
 	"domicile/scim/schema"
 )
 
-// TestCursors_returnUnchangedResourcesOnce: a walk by cursor, while resources come and go and change, shows what stayed as it was exactly once, and nothing
-// twice (RFC 9865 §2). What changes what the order is by may be missed or met again: it moved.
+// TestCursors_returnUnchangedResourcesOnce pages through a list with a cursor while resources are created, changed and
+// deleted. Every unchanged resource must be returned exactly once (RFC 9865 §2). A resource whose sort key changes may
+// be skipped or repeated. Without sorting, no resource may be repeated.
 func TestCursors_returnUnchangedResourcesOnce(t *testing.T) {
 	for seed := range uint64(25) {
 		checkCursorPagination(t, seed)
@@ -66,7 +67,7 @@ func checkCursorPagination(t *testing.T, seed uint64) {
 	}
 }
 
-// queryIDs are what a question finds, in order, in one page.
+// queryIDs runs a query as a single page, and returns the IDs in response order.
 func (w *randomEnv) queryIDs(t testing.TB, kinds []scim.Kind, q scim.Query) (list []string) {
 	t.Helper()
 	q.HasCursor, q.Count = false, scim.MaxPage
@@ -80,7 +81,7 @@ func (w *randomEnv) queryIDs(t testing.TB, kinds []scim.Kind, q scim.Query) (lis
 	return list
 }
 
-// changeRandomResource creates, deletes or changes a random resource and returns its id.
+// changeRandomResource creates, deletes or changes a random resource, and returns its ID.
 func (w *randomEnv) changeRandomResource(t testing.TB) string {
 	t.Helper()
 	kind := scim.Kind(w.IntN(2))

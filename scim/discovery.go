@@ -10,7 +10,7 @@ import (
 	"domicile/scim/schema"
 )
 
-// ConfigURN is the schema of the service provider's configuration (RFC 7643 §5).
+// ConfigURN is the schema URI of the service provider configuration (RFC 7643 §5).
 const ConfigURN = "urn:ietf:params:scim:schemas:core:2.0:ServiceProviderConfig"
 
 type supported struct {
@@ -28,7 +28,7 @@ type filterSupport struct {
 	MaxResults int  `json:"maxResults"`
 }
 
-// pagination is RFC 9865 §4.
+// pagination describes the supported pagination methods (RFC 9865 §4).
 type pagination struct {
 	Cursor                  bool   `json:"cursor"`
 	Index                   bool   `json:"index"`
@@ -59,8 +59,8 @@ type serviceProviderConfig struct {
 	Meta                  schema.DocumentMeta    `json:"meta"`
 }
 
-// ServiceProviderConfig says what the service can do (RFC 7644 §4). It tells nothing about an organization, not even
-// whether it exists, so it needs no Actor.
+// ServiceProviderConfig returns the features that the service supports (RFC 7644 §4). It needs no Actor because it
+// reveals nothing about an organization, not even whether it exists.
 func (e *Engine) ServiceProviderConfig(org directory.OrganizationID, q Query) (Response, error) {
 	return discoveryResponse(q, serviceProviderConfig{
 		Schemas: []string{ConfigURN},
@@ -86,8 +86,8 @@ func (e *Engine) ServiceProviderConfig(org directory.OrganizationID, q Query) (R
 	})
 }
 
-// ResourceTypes lists the kinds of resources (RFC 7643 §6). An actor sees those of its organization; the zero Actor, for
-// a caller without a token, sees what is the same everywhere.
+// ResourceTypes lists the resource types (RFC 7643 §6) of the actor's organization. For the zero Actor, which
+// represents a caller without a token, it lists the standard resource types.
 func (e *Engine) ResourceTypes(ctx context.Context, org directory.OrganizationID, a Actor, q Query) (Response, error) {
 	docs, err := e.resourceTypeDocs(ctx, org, a)
 	if err != nil {
@@ -96,7 +96,7 @@ func (e *Engine) ResourceTypes(ctx context.Context, org directory.OrganizationID
 	return discoveryResponse(q, newDocumentList(docs))
 }
 
-// ResourceType describes one kind of resource by its name, to whom ResourceTypes does.
+// ResourceType returns the resource type with the given name, from those that ResourceTypes lists for the actor.
 func (e *Engine) ResourceType(ctx context.Context, org directory.OrganizationID, a Actor, name string, q Query) (Response, error) {
 	docs, err := e.resourceTypeDocs(ctx, org, a)
 	if err != nil {
@@ -110,7 +110,7 @@ func (e *Engine) ResourceType(ctx context.Context, org directory.OrganizationID,
 	return Response{}, &Error{Status: statusNotFound, Detail: "there is no resource type " + schema.Quote(name)}
 }
 
-// Schemas lists the schemas (RFC 7643 §7), to whom ResourceTypes does.
+// Schemas lists the schemas (RFC 7643 §7) of the actor's organization, or the standard schemas for the zero Actor.
 func (e *Engine) Schemas(ctx context.Context, org directory.OrganizationID, a Actor, q Query) (Response, error) {
 	docs, err := e.schemaDocs(ctx, org, a)
 	if err != nil {
@@ -119,7 +119,7 @@ func (e *Engine) Schemas(ctx context.Context, org directory.OrganizationID, a Ac
 	return discoveryResponse(q, newDocumentList(docs))
 }
 
-// Schema describes one schema by its URN, to whom ResourceTypes does.
+// Schema returns the schema with the given URN, from those that Schemas lists for the actor.
 func (e *Engine) Schema(ctx context.Context, org directory.OrganizationID, a Actor, urn string, q Query) (Response, error) {
 	docs, err := e.schemaDocs(ctx, org, a)
 	if err != nil {
@@ -133,14 +133,15 @@ func (e *Engine) Schema(ctx context.Context, org directory.OrganizationID, a Act
 	return Response{}, &Error{Status: statusNotFound, Detail: "there is no schema " + schema.Quote(urn)}
 }
 
-// Me answers everything below /Me (RFC 7644 §3.11): a token is a machine's and has no user.
+// Me handles all requests to /Me (RFC 7644 §3.11). It always returns 501, because a SCIM token does not belong to a
+// user.
 func (e *Engine) Me(a Actor) (resp Response, err error) {
 	r := e.newRequest(a, directory.SyncGet, opGet, kinds)
 	defer r.finish(&resp, &err)
 	return Response{}, &Error{Status: statusNotImplemented, Detail: "/Me is not offered: a provisioning token belongs to no user"}
 }
 
-// typesFor are what an actor may know of.
+// typesFor returns the resource types that are visible to an actor.
 func (e *Engine) typesFor(ctx context.Context, a Actor) (*resourceTypes, error) {
 	if a.Organization == "" {
 		return e.types.standard, nil
@@ -189,8 +190,8 @@ func newDocumentList[T any](docs []T) documentList[T] {
 	return documentList[T]{Schemas: []string{ListURN}, TotalResults: len(docs), StartIndex: 1, ItemsPerPage: len(docs), Resources: docs}
 }
 
-// discoveryResponse answers with a discovery document. Filters there are forbidden (RFC 7644 §4); paging, sorting and projections
-// are ignored.
+// discoveryResponse returns a response with a discovery document. Filters are forbidden on discovery endpoints (RFC
+// 7644 §4). Pagination, sorting and attribute selection are ignored.
 func discoveryResponse(q Query, doc any) (Response, error) {
 	if q.HasFilter {
 		return Response{}, &Error{Status: statusForbidden, Detail: "discovery documents cannot be filtered (RFC 7644 §4)"}

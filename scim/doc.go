@@ -1,15 +1,16 @@
-// Package scim is the service for identity providers: a SCIM 2.0 service provider (RFC 7643, 7644, 9865) that answers typed
-// requests with bytes ready to send, reads confirmed views of the ledger and writes through it.
-// It never speaks HTTP, never decides what the ledger decides (existence, uniqueness, versions), and never shows or
-// changes a resource that the organization's identity provider did not provision.
+// Package scim implements a SCIM 2.0 service provider (RFC 7643, 7644, 9865) for identity providers. It takes typed
+// requests and returns encoded responses. It reads confirmed views of the ledger, and writes by proposing commands. It
+// does not handle HTTP, and leaves existence, uniqueness and version checks to the ledger. It never returns or changes
+// a resource that the organization's identity provider did not provision.
 //
-// A request takes one path: Authenticate gives an Actor, unless its organization is not served now; an operation of the
-// Engine begins a request, which carries the actor, its dialect and what the sync log will tell; it takes a view, which
-// knows the organization's schemas, and reads its input by them before it looks for a resource; then it either renders
-// from the view or compiles one command and renders from the command's result. Changes of members that are too large for
-// one command are staged before it. Whatever goes wrong comes back as an error that ToError turns into the answer of RFC
-// 7644 §3.12, and that the Recorder hears of.
+// Every request follows the same path. Authenticate returns an Actor, unless SCIM is unavailable for the organization.
+// An Engine method then creates a request, which holds the actor, the actor's dialect and the data for the sync log.
+// The request loads a view with the organization's schemas, and validates its input against them before it looks up a
+// resource. Finally, it either renders the response from the view, or compiles one command and renders the response
+// from the command's result. Membership changes that are too large for one command are staged first. Failures are
+// reported to the Recorder and returned as errors, which ToError converts to the error response of RFC 7644 §3.12.
 //
-// Only the creation of a user waits for no view: a node's own knowledge of the schemas is enough until a body names
-// another one. A dry run is all of this over a ledger that exists for one request.
+// Creating a user is the only operation that does not wait for a confirmed view. The node's local copy of the schemas
+// is sufficient, unless the body uses a schema that the node does not know. A dry run executes the same code against a
+// temporary ledger that exists for one request.
 package scim

@@ -17,14 +17,15 @@ import (
 	"domicile/scim/schema"
 )
 
-// Operations lists those of the API that the engine runs.
+// Operations returns the API operations that the engine implements.
 func (e *Engine) Operations() []api.Handler {
 	return []api.Handler{api.Bind(api.Do.DryRunScim, e.DryRun), api.Bind(api.Do.ReplaySyncRow, e.Replay)}
 }
 
-// DryRun returns what a request of the organization's identity provider would do now, by running the same code and rules.
-// Nothing is written, and no events or e-mails are sent. A request that would be refused is a result, not an error. Errors:
-// KindNotFound if there is no such organization, KindUnavailable.
+// DryRun returns what a request from the organization's identity provider would do now, using the same code and
+// validation as a real request. It writes nothing, and sends no events or emails. A rejected request is reported in the
+// result, not as an error. The error is of KindNotFound if the organization does not exist, and of KindUnavailable if
+// this node cannot serve requests.
 func (e *Engine) DryRun(ctx context.Context, call api.Call, t api.ScimTrial) (api.ScimRehearsal, error) {
 	if e.Try == nil {
 		return api.ScimRehearsal{}, errors.New("scim: no dry runs without Try")
@@ -61,7 +62,8 @@ func (e *Engine) DryRun(ctx context.Context, call api.Call, t api.ScimTrial) (ap
 	return out, nil
 }
 
-// loadOrganization returns a confirmed view and an organization in it. Errors: KindNotFound, KindUnavailable.
+// loadOrganization returns a confirmed view and the organization that the call refers to. It returns an error of
+// KindNotFound or KindUnavailable.
 func (e *Engine) loadOrganization(ctx context.Context, call api.Call) (*state.View, *state.Organization, error) {
 	v, err := e.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
@@ -74,7 +76,7 @@ func (e *Engine) loadOrganization(ctx context.Context, call api.Call) (*state.Vi
 	return v, o, nil
 }
 
-// dispatch is to a trial what the routes are to a request.
+// dispatch routes the request of a dry run to an Engine method, as the HTTP routes do for a real request.
 func (e *Engine) dispatch(ctx context.Context, a Actor, t api.ScimTrial) (Response, error) {
 	path, query, _ := strings.Cut(t.Path, "?")
 	q, err := ParseQuery(query)
@@ -110,12 +112,12 @@ func (e *Engine) dispatch(ctx context.Context, a Actor, t api.ScimTrial) (Respon
 	return Response{}, &Error{Status: statusMethodNotAllowed, Detail: schema.Quote(t.Method) + " is not possible on " + schema.Quote(t.Path)}
 }
 
-// bulkPath is the path of Bulk requests below the base URL.
+// bulkPath is the path of the bulk endpoint, relative to the base URL.
 const bulkPath = "Bulk"
 
-// Replay is the dry run of a request that the sync log tells of: what would it do now? A PATCH is replayed as it was
-// understood. Errors as of DryRun; KindNotFound without such a row, KindInvalid where the row is not of a request or does
-// not have all of it any more.
+// Replay performs a dry run of a request from the sync log, to show what it would do now. A PATCH is replayed with its
+// normalized operations. In addition to the errors of DryRun, Replay returns KindNotFound if the row does not exist,
+// and KindInvalid if the row is not a request or no longer contains the whole request.
 func (e *Engine) Replay(ctx context.Context, call api.Call, _ api.None) (api.ScimRehearsal, error) {
 	_, o, err := e.loadOrganization(ctx, call)
 	if err != nil {
@@ -133,7 +135,7 @@ func (e *Engine) Replay(ctx context.Context, call api.Call, _ api.None) (api.Sci
 	return e.DryRun(ctx, call, t)
 }
 
-// requestFromRow makes the request again that a row tells of.
+// requestFromRow reconstructs the request that a sync log row describes.
 func requestFromRow(row *directory.SyncRow) (api.ScimTrial, error) {
 	t := api.ScimTrial{Method: row.Method.String(), Body: []byte(row.Document)}
 	for kind := range kinds {
@@ -149,7 +151,7 @@ func requestFromRow(row *directory.SyncRow) (api.ScimTrial, error) {
 	case directory.SyncGet:
 		query := queryStringFromLog(row.Operations)
 		t.Path, t.Body = t.Path+"?"+query, nil
-		complete = query != "" || row.ID != "" // of a question it keeps what chooses and orders; of none of that, nothing
+		complete = query != "" || row.ID != "" // only the filter, sort order and cursor of a query are logged
 	case directory.SyncDelete:
 		t.Body, complete = nil, true
 	case directory.SyncPatch:
@@ -166,7 +168,7 @@ func requestFromRow(row *directory.SyncRow) (api.ScimTrial, error) {
 	default:
 		return api.ScimTrial{}, directory.Errorf(directory.KindInvalid, "", "only requests of the identity provider can be replayed")
 	}
-	if row.Status == statusPreconditionFailed { // If-Match is not kept, and without it the request means something else
+	if row.Status == statusPreconditionFailed { // If-Match is not logged, and the request has a different meaning without it
 		complete = false
 	}
 	if !complete {
@@ -175,18 +177,18 @@ func requestFromRow(row *directory.SyncRow) (api.ScimTrial, error) {
 	return t, nil
 }
 
-// dryRunLedger is a ledger that exists for one dry run: it begins with a view, and every command makes the next one.
+// dryRunLedger is a temporary ledger for one dry run. It starts from a view, and each command produces the next view.
 type dryRunLedger struct {
 	try          func(*state.View, command.Command) (command.Result, *state.View)
 	organization directory.OrganizationID
 
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards the fields below
 	view    *state.View
 	staged  map[directory.ChangeID]stagedMembers
 	effects []api.ScimEffect
 }
 
-// stagedMembers are the members of a large change, as they were sent.
+// stagedMembers holds the member IDs that were staged for a large change.
 type stagedMembers struct{ add, remove []directory.ResourceID }
 
 // View implements state.Viewer.
@@ -205,7 +207,7 @@ func (l *dryRunLedger) Propose(_ context.Context, c command.Command) (command.Re
 		return result, err
 	}
 	if part, ok := c.Payload.(*command.StageMembers); ok {
-		change := l.staged[part.Change] // whose parts come in any order
+		change := l.staged[part.Change] // the parts may arrive in any order
 		change = stagedMembers{append(change.add, part.Add...), append(change.remove, part.Remove...)}
 		slices.Sort(change.add)
 		slices.Sort(change.remove)
@@ -217,7 +219,7 @@ func (l *dryRunLedger) Propose(_ context.Context, c command.Command) (command.Re
 	return result, nil
 }
 
-// describeEffect tells what a command did to the view before it.
+// describeEffect describes how a command changes the current view. It must be called before the view is replaced.
 func (l *dryRunLedger) describeEffect(c *command.Command, result command.Result) api.ScimEffect {
 	effect := api.ScimEffect{
 		Method: c.Note.Method.String(), Changed: result.Changed, Attributes: c.Note.Changes, Operations: c.Note.Operations,
@@ -255,7 +257,8 @@ func lookupName(o *state.Organization, kind Kind, id directory.ResourceID) strin
 	return ""
 }
 
-// filterByMembership picks those of a list that are members of a group, or those that are not.
+// filterByMembership returns the IDs that are members of the group if isMember is true, and the IDs that are not
+// members otherwise.
 func filterByMembership(o *state.Organization, group directory.ResourceID, ids []directory.ResourceID, isMember bool) []string {
 	g, ok := o.Group(group)
 	if !ok {

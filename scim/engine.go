@@ -12,38 +12,38 @@ import (
 	"domicile/scim/synclog"
 )
 
-// Deps is what the engine needs.
+// Deps holds the dependencies of an Engine.
 type Deps struct {
 	Proposer command.Proposer
 	Viewer   state.Viewer
-	// Try applies a command to a throw-away copy of a view (fsm.DryRun). nil: there are no dry runs.
+	// Try applies a command to a temporary copy of a view (fsm.DryRun). If it is nil, dry runs are disabled.
 	Try      func(*state.View, command.Command) (command.Result, *state.View)
-	Region   directory.Region   // this region; locations are made of its URL
-	Regions  []directory.Region // every region, for telling a caller that came to the wrong one
-	Cursors  *seal.Box          // seals the cursors of RFC 9865; every node needs the same keys, purpose and identity
-	NewID    func() string      // seal.NewID
+	Region   directory.Region   // this region; its URL is the prefix of resource locations
+	Regions  []directory.Region // all regions, for pointing callers to the right one
+	Cursors  *seal.Box          // seals cursors (RFC 9865); must have the same keys, purpose and identity on every node
+	NewID    func() string      // typically seal.NewID
 	Now      func() time.Time
-	Recorder *synclog.Recorder // brings failures and uses of tokens to the ledger; nil: nobody is told
-	Metrics  *Metrics          // nil: not measured
+	Recorder *synclog.Recorder // writes failures and token usage to the ledger; may be nil
+	Metrics  *Metrics          // nil disables metrics
 }
 
-// Engine answers SCIM requests. It is safe for concurrent use.
+// Engine handles SCIM requests. It is safe for concurrent use.
 type Engine struct {
 	Deps
 	*sharedState
-	isDryRun bool // tries without effect, and tells effects in their order
+	isDryRun bool // bulk operations of a dry run run one at a time, so that effects are reported in order
 }
 
-// sharedState is what an engine shares with its dry runs.
+// sharedState is the state that an Engine shares with its dry runs.
 type sharedState struct {
 	dialects  map[directory.Profile]schema.Dialect
 	types     typeCache
 	writers   writerLocks
-	buffers   sync.Pool     // of *buffer
-	bulkSlots chan struct{} // slots for the operations of all Bulk requests
+	buffers   sync.Pool     // holds *buffer values
+	bulkSlots chan struct{} // semaphore for the operations of all bulk requests
 }
 
-// New makes an Engine.
+// New returns a new Engine.
 func New(deps Deps) *Engine {
 	return &Engine{Deps: deps, sharedState: &sharedState{
 		types: newTypeCache(), bulkSlots: make(chan struct{}, maxConcurrentSteps),
@@ -55,14 +55,14 @@ func New(deps Deps) *Engine {
 	}}
 }
 
-// Kind is one of the two resource types. Its number is its rank in a root query.
+// Kind identifies a resource type. Its value determines the order of the results in a query on the server root.
 type Kind uint8
 
 // The resource types of RFC 7643 §4.
 const (
 	Users Kind = iota
 	Groups
-	kinds // how many; as a Kind: no one kind
+	kinds // the number of resource types; as a Kind, it means no specific type
 )
 
 var kindNames = [kinds + 1]string{"User", "Group", ""}
@@ -70,11 +70,11 @@ var kindNames = [kinds + 1]string{"User", "Group", ""}
 // String returns the resource type's name, as in meta.resourceType.
 func (k Kind) String() string { return kindNames[k] }
 
-// endpoint is the resource type's path below the base URL.
+// endpoint returns the path of the resource type, relative to the base URL.
 func (k Kind) endpoint() string { return [kinds + 1]string{"/Users", "/Groups", ""}[k] }
 
-// Base returns the SCIM base URL of an organization, without a trailing slash. An identity provider's administrator types
-// it in, and every location begins with it.
+// Base returns the SCIM base URL of an organization, without a trailing slash. Administrators enter it in their
+// identity provider, and every resource location starts with it.
 func (e *Engine) Base(org directory.OrganizationID) string { return e.Region.SCIMBase(org) }
 
 // dialect returns the quirks that a profile accepts.
@@ -85,5 +85,5 @@ func (e *Engine) dialect(p directory.Profile) schema.Dialect {
 	return e.dialects[directory.ProfileInterop]
 }
 
-// now is the service's clock in ledger time.
+// now returns the current time as a ledger timestamp.
 func (e *Engine) now() directory.Time { return directory.Time(e.Now().UnixMicro()) }

@@ -8,8 +8,8 @@ import (
 	"domicile/scim/schema"
 )
 
-// recordFailure tells the sync log of a request that was refused or went wrong. What says nothing about the request, and what
-// identity providers ask to find out, is left out.
+// recordFailure adds a rejected or failed request to the sync log. It skips errors that are unrelated to the request's
+// content (401, 429 and 503), and a 404 for a GET, which identity providers use to check whether a resource exists.
 func (r *request) recordFailure(err error) {
 	if r.Recorder == nil {
 		return
@@ -26,14 +26,14 @@ func (r *request) recordFailure(err error) {
 	r.Recorder.Add(r.Organization, r.failureRow(scimErr))
 }
 
-// syncRow is what the sync log tells of a request without a write.
+// syncRow returns the sync log row for a request that wrote nothing.
 func (r *request) syncRow() directory.SyncRow {
 	return directory.SyncRow{
 		At: r.now(), Actor: r.actorName(), Resource: r.kind.String(), ID: directory.ResourceID(r.id), Name: r.name, SyncNote: r.note,
 	}
 }
 
-// failureRow is the row of a fault. Nothing of it may hold the value of an attribute that is never shown.
+// failureRow returns the sync log row for a failed request. The row must not contain the value of a secret attribute.
 func (r *request) failureRow(scimErr *Error) directory.SyncRow {
 	t := r.lastTypes
 	if t == nil {
@@ -56,7 +56,7 @@ func (r *request) failureRow(scimErr *Error) directory.SyncRow {
 	return row
 }
 
-// redactDetail removes quoted values from a text that mentions a secret.
+// redactDetail removes the quoted values from an error detail that mentions a secret attribute.
 func (t *resourceTypes) redactDetail(text string) string {
 	first, last := strings.IndexByte(text, '"'), strings.LastIndexByte(text, '"')
 	if first < 0 || last == first || !t.mentionsSecret(text) {
@@ -65,10 +65,11 @@ func (t *resourceTypes) redactDetail(text string) string {
 	return text[:first] + `"…"` + text[last+1:]
 }
 
-// maxRedactBytes bounds what is looked at to keep the body of a failure; what is larger would not be kept either.
+// maxRedactBytes is the size of the largest request body that is decoded and redacted for the sync log. A larger body
+// would be too large to store anyway.
 const maxRedactBytes = 2 * directory.MaxSyncDocument
 
-// decodeForLog returns the body as a JSON value, or nil if it is none or too large to be kept.
+// decodeForLog returns the body as a JSON value, or nil if it is empty, invalid or too large for the sync log.
 func (c requestBody) decodeForLog() any {
 	if c.decoded {
 		return c.value
@@ -83,7 +84,8 @@ func (c requestBody) decodeForLog() any {
 	return v
 }
 
-// redactedJSON returns a body for the sync log: JSON without the values of attributes that are never shown, or nothing.
+// redactedJSON encodes a request body for the sync log, without the values of secret attributes. It returns "" if there
+// is no body or the result is too large.
 func (t *resourceTypes) redactedJSON(v any) string {
 	if v == nil {
 		return ""
@@ -95,11 +97,11 @@ func (t *resourceTypes) redactedJSON(v any) string {
 	return string(text)
 }
 
-// redactedValue stands where a secret was.
+// redactedValue replaces the value of a secret attribute.
 const redactedValue = "(not kept)"
 
-// redact returns a JSON value in which the values of secrets are replaced: under their names in any form, as the value of a
-// PATCH operation on them, and in JSON within a text.
+// redact returns a copy of a JSON value with the values of secret attributes replaced. It finds them under any key that
+// names the attribute, in the value of a PATCH operation on the attribute, and in strings that contain JSON.
 func (t *resourceTypes) redact(v any) any {
 	switch v := v.(type) {
 	case schema.Object:
@@ -127,12 +129,12 @@ func (t *resourceTypes) redact(v any) any {
 	return v
 }
 
-// RecordRejection notes that HTTP itself refused a request of an actor before it came to an operation, and returns the error back.
-// path is what follows the base URL, such as /Users/1.
+// RecordRejection adds a request to the sync log that the HTTP layer rejected before it reached an operation, and
+// returns err unchanged. The path is relative to the base URL, such as /Users/1.
 func (e *Engine) RecordRejection(a Actor, method, path string, err error) error {
 	m, ok := directory.ParseSyncMethod(method)
 	if !ok {
-		m = directory.SyncGet // HEAD
+		m = directory.SyncGet // HEAD is logged as GET
 	}
 	kind, id, pathErr := splitPath(path)
 	if pathErr != nil {

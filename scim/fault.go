@@ -12,10 +12,10 @@ import (
 	"domicile/scim/schema"
 )
 
-// ErrorURN is the schema of an error body (RFC 7644 §3.12).
+// ErrorURN is the schema URI of an error response (RFC 7644 §3.12).
 const ErrorURN = "urn:ietf:params:scim:api:messages:2.0:Error"
 
-// The status codes that the service decides on.
+// HTTP status codes that the service returns.
 const (
 	statusOK                 = 200
 	statusCreated            = 201
@@ -36,19 +36,20 @@ const (
 	statusUnavailable        = 503
 )
 
-// Error is an error as a SCIM client sees it (RFC 7644 §3.12). It is an error itself, for what only this service refuses.
+// Error is a SCIM error response (RFC 7644 §3.12). The engine also returns it directly for errors that are specific to
+// SCIM.
 type Error struct {
 	Status     int
-	ScimType   string // a word of RFC 7644 Table 9, empty for none
-	Detail     string // written for an administrator of the identity provider who sees nothing else
-	RetryAfter int    // whole seconds, 0 for none
-	Challenge  string // of WWW-Authenticate, empty for none
+	ScimType   string // keyword from RFC 7644 Table 9; may be empty
+	Detail     string // must be self-explanatory, because the identity provider's administrator sees nothing else
+	RetryAfter int    // in seconds; 0 omits the header
+	Challenge  string // value of the WWW-Authenticate header; may be empty
 }
 
-// Error returns status and detail.
+// Error returns the status and the detail.
 func (f *Error) Error() string { return strconv.Itoa(f.Status) + ": " + f.Detail }
 
-// Body returns the JSON of the fault.
+// Body returns the JSON body of the error response.
 func (f *Error) Body() []byte { return f.appendJSON(make([]byte, 0, 160+len(f.Detail))) }
 
 func (f *Error) appendJSON(out []byte) []byte {
@@ -64,13 +65,14 @@ func (f *Error) appendJSON(out []byte) []byte {
 	return append(out, '}')
 }
 
-// errorMapping is how one kind of ledger error looks in SCIM.
+// errorMapping is the status and scimType for one kind of ledger error.
 type errorMapping struct {
 	status   int
 	scimType string
 }
 
-// A stale version that reaches this table lost to other writers again and again: it is passing, not the client's fault.
+// errorMappings maps ledger errors to SCIM errors. KindStale only gets here after repeated conflicts with other
+// writers, so it is reported as a temporary failure and not as a client error.
 var errorMappings = map[directory.Kind]errorMapping{
 	directory.KindInvalid:         {statusBadRequest, schema.InvalidValue},
 	directory.KindNotFound:        {statusNotFound, ""},
@@ -81,7 +83,7 @@ var errorMappings = map[directory.Kind]errorMapping{
 	directory.KindTooLarge:        {statusTooLarge, ""},
 	directory.KindUnavailable:     {statusUnavailable, ""},
 	directory.KindExpired:         {statusUnavailable, ""},
-	directory.KindMoved:           {statusUnavailable, ""}, // during the request; the next one is told where to
+	directory.KindMoved:           {statusUnavailable, ""}, // moved during this request; the next request gets the new location
 }
 
 const (
@@ -90,8 +92,8 @@ const (
 	challenge      = `Bearer realm="SCIM"`
 )
 
-// ToError turns any error of the engine into the answer. What it does not know becomes a 500 that says nothing; the
-// caller logs err.
+// ToError converts any error from the engine to a SCIM error response. An unknown error becomes a 500 with a generic
+// detail, so the caller should log err.
 func ToError(err error) *Error {
 	if scimErr, ok := errors.AsType[*Error](err); ok {
 		return scimErr
@@ -127,10 +129,10 @@ func fromLedgerError(ledgerErr *directory.Error) *Error {
 	return scimErr
 }
 
-// ceilSeconds rounds up, and is never 0: clients read only positive integers.
+// ceilSeconds rounds d up to whole seconds. The result is at least 1, because clients only accept positive integers.
 func ceilSeconds(d time.Duration) int { return max(1, int(math.Ceil(d.Seconds()))) }
 
-// notFound is the 404 of a resource that is not there, or not for this actor to see.
+// notFound returns the 404 error for a resource that does not exist or is not visible to the actor.
 func notFound(kind Kind, id string) error {
 	return &Error{Status: statusNotFound, Detail: kind.String() + " " + schema.Quote(id) + " does not exist"}
 }

@@ -12,7 +12,8 @@ import (
 	"domicile/scim/scimtest"
 )
 
-// requireClientError tells that a refusal is one that the client can understand and act on: a 4xx in the protocol's words.
+// requireClientError fails the test unless err is a well-formed SCIM error with a 4xx status, which a client can
+// understand and act on.
 func requireClientError(t *testing.T, input string, err error) *scim.Error {
 	t.Helper()
 	scimErr := scim.ToError(err)
@@ -22,7 +23,7 @@ func requireClientError(t *testing.T, input string, err error) *scim.Error {
 	return scimErr
 }
 
-// FuzzQuery: every query string gives a page that keeps its promises, or a refusal.
+// FuzzQuery checks that every query string results in a consistent page or a client error.
 func FuzzQuery(f *testing.F) {
 	for _, raw := range scimtest.Corpus(f).Queries {
 		f.Add(raw)
@@ -47,7 +48,7 @@ func FuzzQuery(f *testing.F) {
 	})
 }
 
-// FuzzSearch: the same for the body of .search.
+// FuzzSearch is like FuzzQuery, but for the body of POST /.search.
 func FuzzSearch(f *testing.F) {
 	for _, body := range append(scimtest.Corpus(f).Searches, scimtest.FuzzSeeds(scimtest.HostileJSON())...) {
 		f.Add([]byte(body))
@@ -75,8 +76,8 @@ func (w *randomEnv) checkQuery(t *testing.T, raw string, kinds []scim.Kind, q sc
 	checkPage(t, raw, r)
 }
 
-// checkPage checks what is true of every page: Resources is a list, of as many as itemsPerPage says, and no more than
-// totalResults.
+// checkPage checks the invariants of a list response: Resources is a list with itemsPerPage elements, and itemsPerPage
+// is at most totalResults.
 func checkPage(t *testing.T, raw string, r scim.Response) {
 	t.Helper()
 	defer r.Release()
@@ -92,7 +93,7 @@ func checkPage(t *testing.T, raw string, r scim.Response) {
 	}
 }
 
-// FuzzCursor: only a cursor that this service gave out, for this very question, to this very token, is taken.
+// FuzzCursor checks that a cursor is only accepted if the service issued it for the same query.
 func FuzzCursor(f *testing.F) {
 	w := newRandomEnv(f, 1, 6, 0)
 	query := scim.Query{HasCursor: true, HasCount: true, Count: 2, SortBy: "title"}
@@ -105,7 +106,7 @@ func FuzzCursor(f *testing.F) {
 		f.Add(text, 0, byte(0))
 	}
 	f.Add(issued, 7, byte(1))
-	f.Add(issued, len(issued)-1, byte(1)) // bits that the alphabet can spell, and that say nothing
+	f.Add(issued, len(issued)-1, byte(1)) // change the unused trailing bits of the base64 encoding
 	f.Fuzz(func(t *testing.T, text string, pos int, flip byte) {
 		defer scimtest.LimitCPUTime(t, text)()
 		tampered := []byte(text)
@@ -131,7 +132,7 @@ func FuzzCursor(f *testing.F) {
 	})
 }
 
-// checkCursorBoundToQuery sends a good cursor with other questions.
+// checkCursorBoundToQuery checks that a valid cursor is rejected for other queries.
 func (w *randomEnv) checkCursorBoundToQuery(t *testing.T, q scim.Query) {
 	t.Helper()
 	if q.Cursor == "" {
@@ -159,14 +160,15 @@ func (w *randomEnv) checkCursorBoundToQuery(t *testing.T, q scim.Query) {
 	}
 }
 
-// bulkDocument is as much of a Bulk request as the invariants need.
+// bulkDocument holds the parts of a bulk request that checkBulkResponse needs.
 type bulkDocument struct {
 	FailOnErrors any
-	Operations   []json.RawMessage // of any shape: what is no operation gets its result too
+	Operations   []json.RawMessage // any JSON value, because invalid operations get a result too
 }
 
-// FuzzBulk: a request as a whole is refused with nothing done, or every operation has one result, in order, each a success
-// or an error in the protocol's words; failOnErrors alone may leave some out.
+// FuzzBulk checks that a bulk request is either rejected as a whole without any effect, or returns one result for each
+// operation. Each result must be a success or a well-formed SCIM error. Results may only be missing because of
+// failOnErrors.
 func FuzzBulk(f *testing.F) {
 	for _, body := range append(scimtest.Corpus(f).Bulks, scimtest.FuzzSeeds(scimtest.HostileJSON())...) {
 		f.Add([]byte(body))
@@ -223,7 +225,7 @@ func checkBulkResponse(t *testing.T, body []byte, r scim.Response) {
 	}
 }
 
-// trimBOM drops a byte order mark, which encoding/json does not know.
+// trimBOM removes a byte order mark, which encoding/json does not accept.
 func trimBOM(body []byte) []byte {
 	const mark = "\ufeff"
 	if len(body) >= len(mark) && string(body[:len(mark)]) == mark {
@@ -232,7 +234,8 @@ func trimBOM(body []byte) []byte {
 	return body
 }
 
-// TestHostile: what is hostile is refused by the engine as a whole as well, quickly; what only looks so is answered.
+// TestHostile checks that the engine quickly rejects hostile filters and JSON, and accepts filters that only look
+// hostile.
 func TestHostile(t *testing.T) {
 	w := newRandomEnv(t, 1, 30, 3)
 	for _, in := range scimtest.HostileFilters() {

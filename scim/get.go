@@ -7,7 +7,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// Get answers GET on one resource (RFC 7644 §3.4.1), with 304 where If-None-Match names its version.
+// Get handles GET on a single resource (RFC 7644 §3.4.1). The status is 304 if If-None-Match matches the resource's
+// version.
 func (e *Engine) Get(ctx context.Context, a Actor, kind Kind, id string, q Query, c Conditions) (resp Response, err error) {
 	r := e.newRequest(a, directory.SyncGet, opGet, kind)
 	defer r.finish(&resp, &err)
@@ -26,7 +27,7 @@ func (e *Engine) Get(ctx context.Context, a Actor, kind Kind, id string, q Query
 	return e.resourceResponse(&v, &found, v.types.compileSelection(&q), statusOK)
 }
 
-// resourceResponse answers with one resource.
+// resourceResponse returns a response that contains a single resource.
 func (e *Engine) resourceResponse(v *view, r *record, s selection, status int) (Response, error) {
 	b := e.newBuffer()
 	out, err := s.appendResource(b.bytes, v, r)
@@ -39,7 +40,7 @@ func (e *Engine) resourceResponse(v *view, r *record, s selection, status int) (
 	return response, nil
 }
 
-// noContentResponse answers a write without the resource.
+// noContentResponse returns a 204 response to a write, with the resource's ETag and location.
 func noContentResponse(v *view, r *record) Response {
 	return Response{Status: statusNoContent, ETag: etag(r.version), Location: v.location(r)}
 }

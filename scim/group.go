@@ -13,11 +13,12 @@ import (
 	"domicile/scim/schema"
 )
 
-// maxMembersInResponse is how many members a group may have for a PATCH to be answered with the whole group (RFC 7644 §3.5.2 allows
-// both): clients time out on large ones, and know what they sent.
+// maxMembersInResponse is the size of the largest group that is returned in the response to a PATCH. Larger groups get
+// a 204, which RFC 7644 §3.5.2 also allows, because clients time out on large responses and already know what they
+// sent.
 const maxMembersInResponse = 200
 
-// maxUnknownListed is how many unknown members a refusal names.
+// maxUnknownListed is the maximum number of unknown members that an error message lists.
 const maxUnknownListed = 10
 
 func (t *resourceTypes) groupFields(o schema.Object) (command.GroupFields, error) {
@@ -34,12 +35,12 @@ func (t *resourceTypes) groupFields(o schema.Object) (command.GroupFields, error
 	}, nil
 }
 
-// findMembers finds the members that a client names, in creation order. Those that do not exist, or of which it may not
-// know, are passed over where the request names others, here or (others) elsewhere: one id that is out of date must not cost
-// them their membership.
+// findMembers looks up the members that a client sent, and returns them in creation order. If the dialect allows it,
+// members that do not exist or are not visible are skipped, so that one outdated ID does not block the other changes.
+// This requires at least one valid member, either in members or, if hasOtherMembers is true, elsewhere in the request.
 func (r *request) findMembers(o *state.Organization, members []schema.Member, hasOtherMembers bool) ([]record, error) {
 	found := make([]record, 0, len(members))
-	var unknown []string // a few more than a refusal names
+	var unknown []string // at most one more than an error message lists
 	for _, m := range members {
 		if r, ok := findMember(o, m); ok {
 			found = append(found, r)
@@ -73,7 +74,8 @@ func unknownMembersError(quoted []string) error {
 		strings.Join(quoted, ", "), more)
 }
 
-// retryIfMemberDeleted asks for another try where a member went away after the view: on a fresh one it is passed over.
+// retryIfMemberDeleted converts the error for a member that was deleted after the view was loaded to KindStale. This
+// triggers a retry on a fresh view, where the member is treated as unknown.
 func retryIfMemberDeleted(err error) error {
 	ledgerErr, ok := errors.AsType[*directory.Error](err)
 	if ok && ledgerErr.Kind == directory.KindInvalid && ledgerErr.Field == "members" {
@@ -125,7 +127,8 @@ func (r *request) tryCreateGroup(ctx context.Context, id directory.ResourceID, q
 	return r.resourceResponse(&v, &created, v.types.compileSelection(q), statusCreated)
 }
 
-// checkGroupName refuses a taken name before members are staged for nothing; the ledger decides.
+// checkGroupName returns a conflict error if a large change uses a name that is taken. This only avoids staging members
+// for a command that will fail; the ledger makes the final check.
 func (v *view) checkGroupName(fields *command.GroupFields, id directory.ResourceID, members int) error {
 	if !needsStaging(members) {
 		return nil
@@ -138,7 +141,8 @@ func (v *view) checkGroupName(fields *command.GroupFields, id directory.Resource
 	return nil
 }
 
-// replaceGroup is PUT: fields and members become what the body says. Members that this service may not see stay.
+// replaceGroup implements PUT: it replaces the group's attributes and members with those in the body. Members that are
+// not visible through SCIM are kept.
 func (r *request) replaceGroup(ctx context.Context, v *view, current record, o schema.Object, s selection) (Response, error) {
 	members, err := r.findMembers(v.Organization, schema.Members(o), false)
 	if err != nil {
@@ -170,8 +174,8 @@ func (r *request) replaceGroup(ctx context.Context, v *view, current record, o s
 	return response, err
 }
 
-// diffMembers turns "these are the members" into what to add and what to remove. It depends on the view, so the update
-// must expect the view's version.
+// diffMembers compares the desired members with the current ones, and fills in update.Add and update.Remove. The result
+// depends on the view, so the update must expect the group's version in that view.
 func (v *view) diffMembers(current record, members []record, update *command.UpdateGroup) {
 	want := make(map[directory.Number]bool, len(members))
 	for _, m := range members {
@@ -187,8 +191,8 @@ func (v *view) diffMembers(current record, members []record, update *command.Upd
 	}
 }
 
-// updateGroup proposes a change of fields and members in one step. Nothing is proposed when nothing would change. An update
-// whose members were read from the view must expect the view's version.
+// updateGroup proposes one command that changes both attributes and members. It proposes nothing if the update is
+// empty. An update whose members were computed from the view must expect the group's version in that view.
 func (r *request) updateGroup(ctx context.Context, v *view, u command.UpdateGroup) (result command.Result, changed bool, err error) {
 	n := len(u.Add) + len(u.Remove)
 	if u.Fields == nil && n == 0 {

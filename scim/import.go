@@ -10,8 +10,8 @@ import (
 	"domicile/scim/schema"
 )
 
-// ReadUser reads a user of another service as the body of a POST, by the organization's schemas. leftOut names the attributes that none of
-// them has. Errors: KindInvalid.
+// ReadUser parses a user exported from another service as if it were the body of a POST, using the organization's
+// schemas. leftOut lists the attributes that no schema defines. An invalid resource causes an error of KindInvalid.
 func (e *Engine) ReadUser(o *state.Organization, resource []byte) (fields command.UserFields, leftOut []string, err error) {
 	t, user, leftOut, err := e.parseImported(o, Users, resource)
 	if err != nil {
@@ -24,7 +24,7 @@ func (e *Engine) ReadUser(o *state.Organization, resource []byte) (fields comman
 	return fields, leftOut, err
 }
 
-// ReadGroup is ReadUser for a group, without its members.
+// ReadGroup is like ReadUser, but parses a group. It ignores the members.
 func (e *Engine) ReadGroup(o *state.Organization, resource []byte) (fields command.GroupFields, leftOut []string, err error) {
 	t, group, leftOut, err := e.parseImported(o, Groups, resource)
 	if err != nil {
@@ -50,8 +50,9 @@ func (e *Engine) parseImported(o *state.Organization, kind Kind, resource []byte
 	return t, parsed, leftOut, nil
 }
 
-// OrganizationAt finds whose identity provider calls at the base path of the service that it had before: the token tells, so that all
-// organizations may share one path. It authenticates nobody.
+// OrganizationAt returns the organization for a request to the base path of its previous SCIM service. The organization
+// is identified by the token, so all organizations can share one path. OrganizationAt does not authenticate the
+// request.
 func (e *Engine) OrganizationAt(ctx context.Context, path, authorization string) (directory.OrganizationID, bool) {
 	view, err := e.Viewer.View(ctx, state.Local())
 	if err != nil {

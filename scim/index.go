@@ -8,14 +8,14 @@ import (
 	"domicile/scim/filter"
 )
 
-// index is one way to find resources without looking at all of them: all that satisfy path op value, and no others.
+// index finds exactly the resources that match the comparison "path op value", without a scan.
 type index struct {
-	path   string // canonical, as filter.Compare spells it
+	path   string // in canonical form, as in filter.Compare
 	op     filter.Op
 	lookup func(o *state.Organization, value string) iter.Seq[record]
 }
 
-// indexes are what each kind can be found by, the most selective first. Hidden records never come out of them.
+// indexes lists the indexes of each resource type, most selective first. They only return visible records.
 var indexes = [kinds][]index{
 	Users: {
 		{"id", filter.Eq, func(o *state.Organization, v string) iter.Seq[record] { return lookupByID(o, Users, v) }},
@@ -55,13 +55,14 @@ var indexes = [kinds][]index{
 	},
 }
 
-// indexedAttributes names the attributes of a kind that have an index, for the text of refusals.
+// indexedAttributes lists the indexed attributes of each resource type, for error messages.
 var indexedAttributes = [kinds]string{
 	Users:  "id, userName, externalId, emails.value, groups.value",
 	Groups: "id, displayName, externalId, members.value",
 }
 
-// indexFor finds the index of a comparison and its rank, -1 for none. The empty value has none: nothing is stored as empty.
+// indexFor returns the index for a comparison and its rank, or nil and -1 if there is none. No index is used for an
+// empty value, because empty values are never stored.
 func indexFor(kind Kind, path string, op filter.Op, value string) (x *index, rank int) {
 	for i := range indexes[kind] {
 		if x := &indexes[kind][i]; value != "" && x.path == path && x.op == op {
@@ -84,7 +85,7 @@ func lookupByID(o *state.Organization, kind Kind, id string) iter.Seq[record] {
 	return optionalSeq(r, ok)
 }
 
-// transitiveMembers iterates over the users in a group, directly or through groups in it.
+// transitiveMembers returns an iterator over the users in a group, including those in nested groups.
 func transitiveMembers(o *state.Organization, id string) iter.Seq[record] {
 	return func(yield func(record) bool) {
 		top, ok := findRecord(o, Groups, id)

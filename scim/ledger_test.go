@@ -19,7 +19,7 @@ var regions = []directory.Region{
 	{ID: "eu", Name: "European Union", URL: "https://eu.example.com", LoginURL: "https://eu.example.com/login"},
 }
 
-// testEnv is an engine over a ledger, with one organization and its actor.
+// testEnv is an Engine backed by a test ledger, with one organization and an actor for it.
 type testEnv struct {
 	*scim.Engine
 	ledger *fsmtest.Ledger
@@ -44,13 +44,13 @@ func newTestEnv(t testing.TB) *testEnv {
 	return w
 }
 
-// createOrganization makes an organization and a token of it.
+// createOrganization creates an organization, and returns its ID and a SCIM token for it.
 func (w *testEnv) createOrganization(t testing.TB, profile directory.Profile) (directory.OrganizationID, string) {
 	t.Helper()
 	return w.createOrganizationWith(t, func(f *command.OrganizationFields) { f.Profile = profile })
 }
 
-// createOrganizationWith is organization with other fields.
+// createOrganizationWith is like createOrganization, but lets the caller change the organization's fields.
 func (w *testEnv) createOrganizationWith(t testing.TB, change func(*command.OrganizationFields)) (directory.OrganizationID, string) {
 	t.Helper()
 	org := directory.OrganizationID(seal.NewID())
@@ -66,13 +66,13 @@ func (w *testEnv) createOrganizationWith(t testing.TB, change func(*command.Orga
 
 func bearerCaller(token string) scim.Caller { return scim.Caller{Authorization: "Bearer " + token} }
 
-// currentOrganization returns the organization as it is now.
+// currentOrganization returns the organization from the ledger's latest view.
 func (w *testEnv) currentOrganization() *state.Organization {
 	o, _ := w.ledger.FSM.View().Organization(w.org)
 	return o
 }
 
-// createHiddenUser adds a user whom the identity provider did not bring.
+// createHiddenUser creates a user that the identity provider did not provision.
 func (w *testEnv) createHiddenUser(t testing.TB, source directory.Source, userName string) directory.ResourceID {
 	t.Helper()
 	id := directory.ResourceID(seal.NewID())
@@ -83,12 +83,12 @@ func (w *testEnv) createHiddenUser(t testing.TB, source directory.Source, userNa
 	return id
 }
 
-// acceptInvitation has somebody who was invited set up how to sign in.
+// acceptInvitation accepts an invitation by registering a passkey for the invited user.
 func (w *testEnv) acceptInvitation(address string) {
 	w.ledger.MustApply(w.org, &command.PutPasskey{Email: address, Handle: address, Passkey: directory.Passkey{ID: address, PublicKey: "key"}})
 }
 
-// memberIDs returns the ids of a group's members, sorted.
+// memberIDs returns the sorted IDs of a group's members.
 func (w *testEnv) memberIDs(t testing.TB, group string) []string {
 	t.Helper()
 	o := w.currentOrganization()
@@ -110,7 +110,7 @@ const (
 	groupURN = "urn:ietf:params:scim:schemas:core:2.0:Group"
 )
 
-// create posts a body and returns the new id.
+// create creates a resource and returns its ID.
 func (w *testEnv) create(t testing.TB, kind scim.Kind, body string) string {
 	t.Helper()
 	r, err := w.Create(context.Background(), w.actor, kind, []byte(body), scim.Query{})
@@ -121,7 +121,7 @@ func (w *testEnv) create(t testing.TB, kind scim.Kind, body string) string {
 	return r.Location[len(r.Location)-36:]
 }
 
-// patch sends operations, separated by commas, and returns the answer.
+// patch sends a PATCH with the given comma-separated operations, and fails the test on an error.
 func (w *testEnv) patch(t testing.TB, kind scim.Kind, id, operations string) scim.Response {
 	t.Helper()
 	r, err := w.tryPatch(kind, id, operations, scim.Conditions{})

@@ -10,48 +10,48 @@ import (
 	"domicile/scim/schema"
 )
 
-// ListURN is the schema of a list (RFC 7644 §3.4.2).
+// ListURN is the schema URI of a list response (RFC 7644 §3.4.2).
 const ListURN = "urn:ietf:params:scim:api:messages:2.0:ListResponse"
 
-// Bounds of one list.
+// Limits of a list request.
 const (
-	// MaxPage is the most resources of one page.
+	// MaxPage is the maximum number of resources on a page.
 	MaxPage = 1000
-	// defaultPage is how many a page has when the client does not say.
+	// defaultPage is the page size if the client does not specify count.
 	defaultPage = 100
-	// maxScan is how many resources and members a filter or sort without an index may look at.
+	// maxScan is the maximum number of resources and members that a filter or sort may examine without an index.
 	maxScan = 200_000
-	// maxResponseBytes bounds the bytes of a page: large groups with all their members make large pages.
+	// maxResponseBytes limits the size of a page, which can be large if it contains large groups with their members.
 	maxResponseBytes = 64 << 20
 )
 
-// compiledQuery is a Query, checked and compiled.
+// compiledQuery is a Query that has been validated and compiled.
 type compiledQuery struct {
-	scope      string // the endpoint, for cursors
-	plans      []plan // one for each kind, in the order of the answer
+	scope      string // the endpoint that cursors are bound to
+	plans      []plan // one for each resource type, in response order
 	sorts      []filter.Sort
 	selection  selection
 	filterText string
 	sortText   string
-	start      int // counted from 0
+	start      int // zero-based
 	count      int
-	useCursor  bool   // by cursor
-	cursor     string // where to go on; empty at the first page
+	useCursor  bool   // cursor-based pagination
+	cursor     string // empty for the first page
 }
 
-// List answers GET on a resource endpoint (RFC 7644 §3.4.2).
+// List handles GET on a resource endpoint (RFC 7644 §3.4.2).
 func (e *Engine) List(ctx context.Context, a Actor, kind Kind, q Query) (resp Response, err error) {
 	r := e.newRequest(a, directory.SyncGet, opList, kind)
 	defer r.finish(&resp, &err)
 	return r.list(ctx, &q)
 }
 
-// ListAll answers GET on the root: users, then groups (RFC 7644 §3.4.2.1).
+// ListAll handles GET on the server root (RFC 7644 §3.4.2.1). It lists users first, then groups.
 func (e *Engine) ListAll(ctx context.Context, a Actor, q Query) (Response, error) {
 	return e.List(ctx, a, kinds, q)
 }
 
-// Search answers POST /.search on a resource endpoint (RFC 7644 §3.4.3).
+// Search handles POST /.search on a resource endpoint (RFC 7644 §3.4.3).
 func (e *Engine) Search(ctx context.Context, a Actor, kind Kind, body []byte) (resp Response, err error) {
 	r := e.newRequest(a, directory.SyncGet, opList, kind)
 	defer r.finish(&resp, &err)
@@ -62,7 +62,7 @@ func (e *Engine) Search(ctx context.Context, a Actor, kind Kind, body []byte) (r
 	return r.list(ctx, &q)
 }
 
-// SearchAll answers POST /.search on the root.
+// SearchAll handles POST /.search on the server root.
 func (e *Engine) SearchAll(ctx context.Context, a Actor, body []byte) (Response, error) {
 	return e.Search(ctx, a, kinds, body)
 }
@@ -90,10 +90,10 @@ func (r *request) list(ctx context.Context, params *Query) (Response, error) {
 	return r.listResponse(&v, q, found, b)
 }
 
-// bothKinds is what a root query is about, in the order of its answer.
+// bothKinds lists the resource types of a query on the server root, in response order.
 var bothKinds = [kinds]Kind{Users, Groups}
 
-// expand lists the kinds that a request of this kind is about.
+// expand returns the resource types that k stands for: k itself, or both types if k is not a specific type.
 func (k Kind) expand() []Kind {
 	if k == kinds {
 		return bothKinds[:]
@@ -101,7 +101,8 @@ func (k Kind) expand() []Kind {
 	return bothKinds[k : k+1]
 }
 
-// compileQuery checks a question by the organization's schemas, and opens its cursor; the first page has none.
+// compileQuery validates a query against the organization's schemas and decodes its cursor. The position is nil for the
+// first page.
 func (r *request) compileQuery(t *resourceTypes, params *Query) (*compiledQuery, *position, error) {
 	q := &compiledQuery{
 		scope: "root", selection: t.compileSelection(params), filterText: params.Filter,
@@ -158,7 +159,8 @@ func (r *request) compileFilter(t *resourceTypes, params *Query, q *compiledQuer
 	return nil
 }
 
-// compileSort reads the order for each kind. In a root query an attribute that one kind lacks is a missing value there.
+// compileSort parses the sort order for each resource type. In a query on the server root, an attribute that one type
+// lacks is treated as a missing value for that type.
 func compileSort(t *resourceTypes, queried []Kind, params *Query, q *compiledQuery) error {
 	var lastErr error
 	for _, kind := range queried {
@@ -176,20 +178,21 @@ func compileSort(t *resourceTypes, queried []Kind, params *Query, q *compiledQue
 	return nil
 }
 
-// isPlainList tells that neither a filter nor an order was asked for.
+// isPlainList reports whether the query has neither a filter nor a sort order.
 func (q *compiledQuery) isPlainList() bool {
 	return q.sortText == "" && !slices.ContainsFunc(q.plans, func(p plan) bool { return p.hasFilter() })
 }
 
-// page is what a list found, besides the records in its buffer.
+// page describes one page of results. The records themselves are in the response buffer.
 type page struct {
 	total   int
 	hasMore bool
-	// lastSortValue is the sort value of the last record as a small document, under an order and by cursor.
+	// lastSortValue is a minimal document with the sort value of the last record. It is only set for a sorted list with
+	// cursor-based pagination.
 	lastSortValue []byte
 }
 
-// listUnfiltered returns a page of everything, without looking at what is not on it.
+// listUnfiltered returns a page of an unfiltered, unsorted list, without iterating over the earlier pages.
 func listUnfiltered(o *state.Organization, q *compiledQuery, pos *position, b *buffer) page {
 	found := page{}
 	start := q.start
@@ -223,7 +226,7 @@ func listUnfiltered(o *state.Organization, q *compiledQuery, pos *position, b *b
 	return found
 }
 
-// listResponse writes a page.
+// listResponse encodes a page as a ListResponse message.
 func (r *request) listResponse(v *view, q *compiledQuery, found page, b *buffer) (Response, error) {
 	out := append(b.bytes, `{"schemas":["`+ListURN+`"],"totalResults":`...)
 	out = appendUint(out, uint64(found.total))

@@ -9,13 +9,13 @@ import (
 	"domicile/scim/schema"
 )
 
-// hit is a record that matches, with its sort key.
+// hit is a matching record with its sort key.
 type hit struct {
 	record
 	key filter.Key
 }
 
-// matcher finds the matches of a query and keeps the page that was asked for.
+// matcher finds the records that match a query, and collects the requested page.
 type matcher struct {
 	ctx     context.Context
 	v       *view
@@ -23,11 +23,11 @@ type matcher struct {
 	pos     *position
 	budget  int
 	total   int
-	hits    []hit         // all of them under an order, otherwise the page and one more
-	partial schema.Object // what is looked at of one record; used again for the next
+	hits    []hit         // all matches if the list is sorted; otherwise the page plus one
+	partial schema.Object // the attributes of the current record that the query needs; reused for each record
 }
 
-// listMatches returns a page of what a filter finds, in the order asked for.
+// listMatches returns a page of the records that match the filter, in the requested order.
 func (r *request) listMatches(ctx context.Context, v *view, q *compiledQuery, pos *position, b *buffer) (page, error) {
 	m := matcher{ctx: ctx, v: v, q: q, pos: pos, budget: maxScan, partial: schema.Object{}}
 	defer func() { r.Metrics.countScanned(maxScan - m.budget) }()
@@ -51,7 +51,7 @@ func (r *request) listMatches(ctx context.Context, v *view, q *compiledQuery, po
 	return m.buildPage(window, b)
 }
 
-// collect gathers the matches of one kind.
+// collect adds the matches of one resource type.
 func (m *matcher) collect(p *plan, s filter.Sort) error {
 	candidates, scan := p.candidates(m.v.Organization)
 	attrs, seen := collectNeededAttributes(m.v.types.byKind[p.kind], p.kind, p.rest, s), 0
@@ -107,7 +107,8 @@ func (m *matcher) evaluate(p *plan, s filter.Sort, attrs *neededAttributes, r *r
 	return s.Key(o), true, nil
 }
 
-// loadAttributes returns as much of a record as a filter and an order see. It is good until the next look.
+// loadAttributes returns the attributes of a record that the filter and the sort order need. The result is valid until
+// the next call.
 func (m *matcher) loadAttributes(attrs *neededAttributes, r *record) (schema.Object, error) {
 	clear(m.partial)
 	for _, name := range attrs.separate {
@@ -120,7 +121,8 @@ func (m *matcher) loadAttributes(attrs *neededAttributes, r *record) (schema.Obj
 	return m.partial, err
 }
 
-// mayBeOnPage reports whether the newest match can be on the page. Without an order matches come in the order of the answer.
+// mayBeOnPage reports whether the latest match can be on the requested page. If the list is not sorted, matches are
+// found in response order.
 func (m *matcher) mayBeOnPage(r *record) bool {
 	switch {
 	case m.q.sortText != "":
@@ -133,7 +135,7 @@ func (m *matcher) mayBeOnPage(r *record) bool {
 	return m.total > m.q.start
 }
 
-// buildPage cuts the page from the matches that may be on it.
+// buildPage adds up to count matches from the start of window to the buffer, and returns the page.
 func (m *matcher) buildPage(window []hit, b *buffer) (page, error) {
 	found := page{total: m.total, hasMore: len(window) > m.q.count}
 	window = window[:min(len(window), m.q.count)]
@@ -148,12 +150,13 @@ func (m *matcher) buildPage(window []hit, b *buffer) (page, error) {
 	return found, err
 }
 
-// compare orders two matches; equal keys keep the order of creation.
+// compare orders two matches by sort key. Matches with equal keys are ordered by resource type, then by creation.
 func (m *matcher) compare(a, b hit) int {
 	return cmp.Or(m.sortOrder().Compare(a.key, b.key), cmp.Compare(a.kind, b.kind), cmp.Compare(a.number, b.number))
 }
 
-// sortOrder is the order of a kind that has the attribute; keys compare the same under each.
+// sortOrder returns the sort order of the first resource type that has the sortBy attribute. Keys compare in the same
+// way for all such types.
 func (m *matcher) sortOrder() filter.Sort {
 	for _, s := range m.q.sorts {
 		if !s.IsZero() {
@@ -163,8 +166,8 @@ func (m *matcher) sortOrder() filter.Sort {
 	return filter.Sort{}
 }
 
-// encodeSortValue is the sort value of a record as a small document, for a cursor: the record may be gone or changed by the time
-// that the cursor comes back.
+// encodeSortValue returns a minimal document with the sort value of a record. A cursor stores this value because the
+// record may have been changed or deleted by the time the cursor is used.
 func (m *matcher) encodeSortValue(r record) ([]byte, error) {
 	s := m.sortOrderFor(r.kind)
 	attrs := collectNeededAttributes(m.v.types.byKind[r.kind], r.kind, nil, s)
@@ -184,7 +187,7 @@ func (m *matcher) sortOrderFor(kind Kind) filter.Sort {
 	return filter.Sort{}
 }
 
-// indexAfterCursor finds the first match behind the cursor's position.
+// indexAfterCursor returns the index of the first match after the cursor's position.
 func (m *matcher) indexAfterCursor() (int, error) {
 	if m.pos == nil {
 		return 0, nil

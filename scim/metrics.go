@@ -4,7 +4,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// Metrics counts what identity providers ask for and how it ends. Labels are words of this package, never data.
+// Metrics counts SCIM operations and their outcomes. Label values are constants, never request data.
 type Metrics struct {
 	operations *prometheus.CounterVec
 	quirks     *prometheus.CounterVec
@@ -12,7 +12,7 @@ type Metrics struct {
 	scanned    prometheus.Counter
 }
 
-// NewMetrics registers the metrics of the service.
+// NewMetrics creates the SCIM metrics and registers them with reg.
 func NewMetrics(reg prometheus.Registerer) *Metrics {
 	m := &Metrics{
 		operations: prometheus.NewCounterVec(prometheus.CounterOpts{
@@ -36,7 +36,7 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 	return m
 }
 
-// countOperation counts one operation.
+// countOperation counts a finished operation and the quirks that it relied on.
 func (m *Metrics) countOperation(kind Kind, operation string, r *Response, err error) {
 	if m == nil {
 		return
@@ -75,7 +75,7 @@ func (m *Metrics) countScanned(rows int) {
 	}
 }
 
-// names of the operations in metrics.
+// Values of the operation label in metrics.
 const (
 	opGet     = "get"
 	opList    = "list"

@@ -9,7 +9,7 @@ import (
 	"domicile/scim"
 )
 
-// Metrics count by words, never by whom.
+// TestMetrics checks the counter values, and that labels contain only constants and no user data.
 func TestMetrics(t *testing.T) {
 	w := newTestEnv(t)
 	registry := prometheus.NewRegistry()

@@ -8,8 +8,8 @@ import (
 	"domicile/scim/schema"
 )
 
-// changedAttributes names the attributes in which a record and its next document differ, but for members; those of an extension with
-// its URN before.
+// changedAttributes returns the names of the attributes that differ between a record and its new document, excluding
+// members. Extension attributes are prefixed with their schema URN.
 func changedAttributes(rt *schema.ResourceType, current record, next schema.Object) ([]string, error) {
 	before, err := current.decode(rt)
 	if err != nil {
@@ -29,7 +29,8 @@ func changedAttributes(rt *schema.ResourceType, current record, next schema.Obje
 	return names, nil
 }
 
-// diffKeys lists the keys whose values differ, sorted.
+// diffKeys returns the sorted keys whose values differ between a and b, each with prefix prepended. It skips keys for
+// which include returns false.
 func diffKeys(prefix string, a, b schema.Object, include func(name string) bool) []string {
 	var names []string
 	for name, v := range a {
@@ -46,7 +47,7 @@ func diffKeys(prefix string, a, b schema.Object, include func(name string) bool)
 	return names
 }
 
-// syncLogText is a question as the sync log keeps it: one name=value a line, without escapes.
+// syncLogText formats the query for the sync log, with one unescaped name=value pair per line.
 func (q *Query) syncLogText() string {
 	var lines []string
 	for _, p := range [...]struct{ name, value string }{
@@ -59,7 +60,7 @@ func (q *Query) syncLogText() string {
 	return strings.Join(lines, "\n")
 }
 
-// queryStringFromLog makes a query string of what asked gave.
+// queryStringFromLog converts the output of syncLogText back to a URL query string.
 func queryStringFromLog(text string) string {
 	query := make(url.Values)
 	for line := range strings.SplitSeq(text, "\n") {

@@ -9,7 +9,8 @@ import (
 	"domicile/scim"
 )
 
-// What the identity provider did not bring it cannot see, change, take over or be told of, but that a name is held.
+// TestOwnership_protectsUnprovisionedUsers checks that the identity provider cannot see, change or take over a user
+// that it did not provision. It only learns that the name is taken.
 func TestOwnership_protectsUnprovisionedUsers(t *testing.T) {
 	for _, source := range []directory.Source{directory.SourceInvited, directory.SourceRoot} {
 		w := newTestEnv(t)
@@ -62,7 +63,8 @@ func TestOwnership_protectsUnprovisionedUsers(t *testing.T) {
 	}
 }
 
-// Somebody who was invited and never came makes way, and nobody has to be asked.
+// TestOwnership_replacesPendingInvitation checks that a provisioned user automatically replaces an invited user who
+// never accepted, and inherits that user's teams.
 func TestOwnership_replacesPendingInvitation(t *testing.T) {
 	w := newTestEnv(t)
 	hidden := w.createHiddenUser(t, directory.SourceInvited, "ann@example.com")
@@ -81,7 +83,8 @@ func TestOwnership_replacesPendingInvitation(t *testing.T) {
 	wantError(t, err, 409, "uniqueness")
 }
 
-// A deleted user is gone for its identity provider, whatever is kept of it, and its name is free.
+// TestOwnership_hidesDeletedUsers checks that under either delete policy, the identity provider can no longer see a
+// deleted user, and can reuse the name.
 func TestOwnership_hidesDeletedUsers(t *testing.T) {
 	for _, policy := range []directory.DeletePolicy{directory.PolicyDelete, directory.PolicyDeactivate} {
 		w := newTestEnv(t)

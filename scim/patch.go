@@ -11,7 +11,7 @@ import (
 	"domicile/scim/schema"
 )
 
-// Patch answers PATCH on one resource (RFC 7644 §3.5.2). The document is checked before the resource is looked up.
+// Patch handles PATCH on a single resource (RFC 7644 §3.5.2). The body is validated before the resource is looked up.
 func (e *Engine) Patch(ctx context.Context, a Actor, kind Kind, id string, body []byte, q Query, c Conditions) (resp Response, err error) {
 	r := e.newRequest(a, directory.SyncPatch, opPatch, kind)
 	defer r.finish(&resp, &err)
@@ -19,11 +19,11 @@ func (e *Engine) Patch(ctx context.Context, a Actor, kind Kind, id string, body 
 	return r.patch(ctx, id, &q, c)
 }
 
-// responseOptions is what the answer to a PATCH should be.
+// responseOptions describes which response the client wants for a PATCH.
 type responseOptions struct {
 	selection
-	minimal bool // nothing: 204
-	full    bool // the resource, however large
+	minimal bool // respond with 204 and no body
+	full    bool // return the resource regardless of its size
 }
 
 func (t *resourceTypes) responseOptions(q *Query, c Conditions) responseOptions {
@@ -72,8 +72,9 @@ func (r *request) patchUser(ctx context.Context, v *view, current record, change
 	return response, err
 }
 
-// patchGroup turns a change into one update. A change of nothing but members by id means the same whatever the members
-// are, so it expects no version and many clients can change one group at once (invariant 5).
+// patchGroup applies a change to a group with one command. A change that only adds or removes members by ID does not
+// depend on the current members, so it expects no version. This lets many clients change the same group concurrently
+// (invariant 5).
 func (r *request) patchGroup(ctx context.Context, v *view, current record, change *patch.Change, opts responseOptions, c Conditions) (Response, error) {
 	update := command.UpdateGroup{ID: current.id}
 	if c.IfMatch != "" {
@@ -109,7 +110,7 @@ func (r *request) patchGroup(ctx context.Context, v *view, current record, chang
 	return response, err
 }
 
-// patchMembers adds the change of members to an update; it adds nothing if the group has the members already.
+// patchMembers adds a membership change to update. It adds nothing if the change would have no effect.
 func (r *request) patchMembers(v *view, current record, m patch.MembersChange, update *command.UpdateGroup) error {
 	if m.Mode == patch.None {
 		return nil
@@ -146,7 +147,7 @@ func (r *request) patchMembers(v *view, current record, m patch.MembersChange, u
 	return nil
 }
 
-// matchingMembers are the members that satisfy a filter, but for those that the same change adds.
+// matchingMembers returns the group's members that match a filter, except those that the same change adds.
 func (v *view) matchingMembers(current record, n filter.Node, add []record) []record {
 	added := make(map[directory.Number]bool, len(add))
 	for _, member := range add {
@@ -161,8 +162,9 @@ func (v *view) matchingMembers(current record, n filter.Node, add []record) []re
 	return found
 }
 
-// groupPatchResponse answers a PATCH of a group: with the group while it is small, otherwise without a body. A large group is
-// known to be large from the view before the write; only a small one waits for a view after it.
+// groupPatchResponse returns the response to a PATCH of a group. By default, a small group is returned in the body, and
+// a large one gets a 204. The view from before the write is enough to recognize a large group, so only a response with
+// members has to wait for a newer view.
 func (r *request) groupPatchResponse(ctx context.Context, v *view, group record, removed int, seq uint64, opts responseOptions) (Response, error) {
 	large := v.MembersUpTo(group.number, maxMembersInResponse+removed+1) > maxMembersInResponse+removed
 	switch {
@@ -182,7 +184,7 @@ func (r *request) groupPatchResponse(ctx context.Context, v *view, group record,
 	return r.resourceResponse(&after, &updated, opts.selection, statusOK)
 }
 
-// excludesMembers tells that a group's members are not part of the answer.
+// excludesMembers reports whether the response omits a group's members.
 func (s *selection) excludesMembers() bool {
 	if s.spliced {
 		return !s.members

@@ -12,29 +12,34 @@ import (
 	"domicile/scim/schema"
 )
 
-// plan is how the resources of one kind that match a filter are found. The zero plan, but for its kind, finds all.
+// plan describes how to find the resources of one type that match a filter. A plan with only kind set finds all
+// resources.
 type plan struct {
 	kind Kind
-	// index gives the candidates for value; nil means that every resource is one.
+	// index is used to look up the candidates for value. If it is nil, every resource is a candidate.
 	index *index
 	value string
-	// members must each be a member of a candidate: members.value eq "id" without loading the members.
+	// members lists IDs that must all be members of a candidate. It evaluates members.value eq "id" without loading the
+	// members.
 	members []directory.ResourceID
-	// substring stands in a name or an address of each candidate, folded; it only narrows them.
+	// substring is a case-folded string that must occur in a name or email address of each candidate. It only narrows
+	// the candidates; the filter is still evaluated.
 	substring string
-	// stringFilters are comparisons with one text of a user, by which a scan passes over most users at little cost.
+	// stringFilters are comparisons with a single string attribute of a user. They let a scan reject most users
+	// cheaply.
 	stringFilters []filter.Compare
-	// rest must hold for a candidate besides, nil for nothing.
+	// rest is the remainder of the filter, which a candidate must also match. It may be nil.
 	rest filter.Node
 }
 
-// hasFilter reports whether the plan finds less than everything.
+// hasFilter reports whether the plan can exclude any resources.
 func (p *plan) hasFilter() bool {
 	return p.index != nil || len(p.members) > 0 || len(p.stringFilters) > 0 || p.rest != nil
 }
 
-// quickPlan reads attribute eq "text", what identity providers ask all day, without parsing: no escapes, no brackets, an
-// attribute with an index. ok is false for anything else, right or wrong.
+// quickPlan is a fast path for attribute eq "text", the most common filter that identity providers send. It skips the
+// parser, and only handles an indexed attribute and a value without escapes. For any other filter, valid or not, ok is
+// false.
 func quickPlan(kind Kind, text string) (p plan, ok bool) {
 	name, rest, ok := strings.Cut(text, " ")
 	if !ok || len(text) > filter.MaxLength || !utf8.ValidString(text) || len(rest) < len(`eq "x"`) ||
@@ -56,8 +61,8 @@ func quickPlan(kind Kind, text string) (p plan, ok bool) {
 	return plan{}, false
 }
 
-// newPlan chooses the best index that a filter's conjunction allows. What the index and the members answer is not asked
-// again of each candidate.
+// newPlan chooses the best index for the terms of a filter that are joined by "and". Terms that the index or the
+// membership check covers are not evaluated again for each candidate.
 func newPlan(kind Kind, n filter.Node) plan {
 	p := plan{kind: kind}
 	var rest []filter.Node
@@ -110,11 +115,11 @@ func newPlan(kind Kind, n filter.Node) plan {
 	return p
 }
 
-// searchableAttributes are the attributes whose texts the ledger's search looks through.
+// searchableAttributes are the attributes that the ledger's search index covers.
 var searchableAttributes = []string{"userName", "displayName", "emails.value"}
 
-// searchSubstring returns what a comparison wants to stand in a name or an address, folded; empty for nothing. Blanks around it are left out,
-// as they are around names in the search.
+// searchSubstring returns the case-folded substring that a comparison requires in a name or email address, or "" if the
+// search index does not apply. Surrounding spaces are trimmed, as they are in the index.
 func searchSubstring(kind Kind, compare *filter.Compare, value string) string {
 	if kind != Users || value == "" || !compare.Op.IsSubstring() || !slices.Contains(searchableAttributes, compare.Ref.String()) {
 		return ""
@@ -122,8 +127,8 @@ func searchSubstring(kind Kind, compare *filter.Compare, value string) string {
 	return strings.TrimSpace(strings.ReplaceAll(directory.Fold(value), "\n", " "))
 }
 
-// useValuePathIndex looks for an equality within brackets, such as emails[type eq "work" and value eq "jo@example.com"]: it
-// narrows the candidates, the filter still decides.
+// useValuePathIndex looks for an indexed equality inside a value path, such as emails[type eq "work" and value eq
+// "jo@example.com"]. The index only narrows the candidates; the whole filter is still evaluated.
 func (p *plan) useValuePathIndex(n filter.Node) {
 	path, value, ok := filter.FindEquality(n, "emails.value", "groups.value", "members.value")
 	if !ok {
@@ -155,7 +160,8 @@ func asStringComparison(n filter.Node) (filter.Compare, string) {
 	return compare, value
 }
 
-// candidates are what the plan has to look at, and whether that is everything there is.
+// candidates returns the records that the plan must examine, and whether finding them is a scan rather than an index
+// lookup.
 func (p *plan) candidates(o *state.Organization) (seq iter.Seq[record], scan bool) {
 	if p.index != nil {
 		return p.index.lookup(o, p.value), false
@@ -176,7 +182,7 @@ func (p *plan) candidates(o *state.Organization) (seq iter.Seq[record], scan boo
 	}, true
 }
 
-// matchesStringFilters decides the comparisons with texts.
+// matchesStringFilters reports whether the user matches all of p.stringFilters.
 func (p *plan) matchesStringFilters(user *directory.User) bool {
 	for i := range p.stringFilters {
 		name, _ := p.stringFilters[i].StringAttribute()
@@ -191,11 +197,11 @@ func (p *plan) matchesStringFilters(user *directory.User) bool {
 	return true
 }
 
-// neededAttributes is what of a resource a filter and an order look at.
+// neededAttributes lists the attributes of a resource that a filter and a sort order use.
 type neededAttributes struct {
-	separate []string // what the ledger has beside the document
-	stored   []string // what is read from it
-	schemas  bool     // follow from what is stored
+	separate []string // attributes that the ledger stores outside the document
+	stored   []string // attributes that are read from the stored document
+	schemas  bool     // whether schemas is needed, which is derived from the stored extensions
 }
 
 func collectNeededAttributes(rt *schema.ResourceType, kind Kind, n filter.Node, order filter.Sort) neededAttributes {

@@ -8,33 +8,34 @@ import (
 	"domicile/scim/schema"
 )
 
-// Conditions are the headers of a request that change what it means.
+// Conditions holds the precondition and preference headers of a request.
 type Conditions struct {
 	IfMatch     string // RFC 9110 §13.1.1
 	IfNoneMatch string // RFC 9110 §13.1.2
 	Prefer      string // RFC 7240: return=minimal, return=representation
 }
 
-// Query is what RFC 7644 §3.4.2 and §3.9 and RFC 9865 let a client ask about an answer. The zero value asks for nothing.
+// Query holds the query parameters of RFC 7644 §3.4.2 and §3.9, and of RFC 9865. The zero value means that no
+// parameters were sent.
 type Query struct {
 	Filter     string
-	HasFilter  bool // an empty filter is an error, none is not
+	HasFilter  bool // distinguishes an empty filter, which is an error, from no filter
 	SortBy     string
 	SortOrder  string
-	StartIndex int // counted from 1; less means 1
-	Count      int // with HasCount; less than 0 means 0
+	StartIndex int // 1-based; smaller values mean 1
+	Count      int // valid if HasCount is set; negative values mean 0
 	HasCount   bool
-	Cursor     string // with HasCursor; empty asks for the first page
+	Cursor     string // valid if HasCursor is set; empty requests the first page
 	HasCursor  bool
 	Attributes []string
 	Excluded   []string
 }
 
-// maxQueryBytes bounds a query string; what is longer belongs into .search.
+// maxQueryBytes is the maximum length of a query string. Longer queries must use POST /.search.
 const maxQueryBytes = 16 << 10
 
-// ParseQuery reads a query string as it stands in the URL. Names ignore letter case, unknown ones are ignored, + is a
-// space, and empty parts are skipped. The error is a *schema.Error.
+// ParseQuery parses a raw URL query string. Parameter names are case-insensitive, and unknown or empty parameters are
+// ignored. A + means a space, unless the same value contains %20. The error is a *schema.Error.
 func ParseQuery(raw string) (Query, error) {
 	var q Query
 	if len(raw) > maxQueryBytes {
@@ -54,7 +55,7 @@ func ParseQuery(raw string) (Query, error) {
 	return q, nil
 }
 
-// setParameter takes one parameter, still escaped.
+// setParameter unescapes one URL parameter and stores it in q.
 func (q *Query) setParameter(name, value string) error {
 	name = strings.ToLower(name)
 	if strings.Contains(name, "%") {
@@ -62,7 +63,7 @@ func (q *Query) setParameter(name, value string) error {
 			name = strings.ToLower(plain)
 		}
 	}
-	if strings.Contains(value, "%20") { // who writes blanks so means a plus by a plus (RFC 3986 §3.4)
+	if strings.Contains(value, "%20") { // a client that encodes spaces as %20 means + literally (RFC 3986 §3.4)
 		value = strings.ReplaceAll(value, "+", "%2B")
 	}
 	text, err := url.QueryUnescape(value)
@@ -95,7 +96,8 @@ func (q *Query) setParameter(name, value string) error {
 	return err
 }
 
-// maxNumber is where larger paging numbers are cut: beyond any directory, and far from overflow.
+// maxNumber is the value to which pagination parameters are clamped. It is larger than any directory, and small enough
+// to rule out overflow.
 const maxNumber = 1 << 30
 
 func parseInteger(name, text string) (int, error) {
@@ -112,16 +114,17 @@ func parseInteger(name, text string) (int, error) {
 	return int(max(-maxNumber, min(n, maxNumber))), nil
 }
 
-// isRangeError tells that a number was one, only too large; strconv then gives the nearest it can.
+// isRangeError reports whether err means that a number was valid but out of range. In that case, strconv returns the
+// nearest representable value.
 func isRangeError(err error) bool {
 	e, ok := err.(*strconv.NumError)
 	return ok && e.Err == strconv.ErrRange
 }
 
-// SearchURN is the schema of a .search body (RFC 7644 §3.4.3).
+// SearchURN is the schema URI of a search request (RFC 7644 §3.4.3).
 const SearchURN = "urn:ietf:params:scim:api:messages:2.0:SearchRequest"
 
-// parseSearch reads the body of POST /.search.
+// parseSearch parses the body of POST /.search.
 func (r *request) parseSearch(body []byte) (Query, error) {
 	var q Query
 	o, err := r.parseMessage(body, SearchURN)
@@ -136,7 +139,7 @@ func (r *request) parseSearch(body []byte) (Query, error) {
 	return q, nil
 }
 
-// parseMessage reads a body that is a protocol message: a JSON object whose schemas name urn.
+// parseMessage parses a SCIM protocol message, which is a JSON object whose schemas attribute contains urn.
 func (r *request) parseMessage(body []byte, urn string) (schema.Object, error) {
 	v, err := schema.DecodeJSON(body)
 	if err != nil {
@@ -152,7 +155,7 @@ func (r *request) parseMessage(body []byte, urn string) (schema.Object, error) {
 	return o, err
 }
 
-// setSearchAttribute takes one member of a .search body.
+// setSearchAttribute stores one attribute of a search request in q.
 func (q *Query) setSearchAttribute(name string, v any) error {
 	if v == nil {
 		return nil
@@ -219,5 +222,5 @@ func stringListValue(name string, v any) ([]string, error) {
 	return names, nil
 }
 
-// hasProjection tells that the client named attributes to see or not to see.
+// hasProjection reports whether the client sent attributes or excludedAttributes.
 func (q *Query) hasProjection() bool { return len(q.Attributes) > 0 || len(q.Excluded) > 0 }

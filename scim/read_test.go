@@ -14,7 +14,7 @@ import (
 	"domicile/scim"
 )
 
-// responseBody is what tests read of a body.
+// responseBody holds the attributes of a resource or list response that the tests check.
 type responseBody struct {
 	Schemas      []string
 	ID           string
@@ -46,7 +46,7 @@ func decodeBody(t testing.TB, r scim.Response) (a responseBody) {
 	return a
 }
 
-// list asks one question and wants an answer.
+// list runs a query, and fails the test on an error.
 func (w *testEnv) list(t testing.TB, kind scim.Kind, raw string) responseBody {
 	t.Helper()
 	q, err := scim.ParseQuery(raw)
@@ -90,7 +90,8 @@ func resourceIDs(page responseBody) (list []string) {
 	return list
 }
 
-// Somebody who was not provisioned is neither seen nor counted nor reached, wherever they stand among the others.
+// TestUnprovisionedUsers_areHidden checks that users who were not provisioned are not listed, counted or accessible,
+// regardless of their position among the other users.
 func TestUnprovisionedUsers_areHidden(t *testing.T) {
 	w := newTestEnv(t)
 	root := w.createHiddenUser(t, directory.SourceRoot, "root")
@@ -145,7 +146,7 @@ func TestUnprovisionedUsers_areHidden(t *testing.T) {
 	}
 }
 
-// The quick path, the parser and a scan must find the same.
+// TestFilters checks that the fast path, parsed filters and scans find the same resources.
 func TestFilters(t *testing.T) {
 	w := newTestEnv(t)
 	body := func(name, external, email string, active bool) string {
@@ -242,7 +243,8 @@ func (w *testEnv) groupID(t testing.TB, name string) string {
 	return resourceIDs(w.list(t, scim.Groups, filterQuery(`displayName eq "`+name+`"`)))[0]
 }
 
-// Walking by cursor shows everything that was there all the time exactly once, whatever comes and goes meanwhile.
+// TestCursors_surviveDeletions checks that cursor pagination returns every resource exactly once, even if resources are
+// deleted between pages.
 func TestCursors_surviveDeletions(t *testing.T) {
 	for _, order := range []string{"", "&sortBy=userName", "&sortBy=title&sortOrder=descending", "&" + filterQuery("active eq true")} {
 		t.Run(order, func(t *testing.T) {
@@ -262,7 +264,7 @@ func TestCursors_surviveDeletions(t *testing.T) {
 				if next = a.NextCursor; next == "" {
 					break
 				}
-				last := seen[len(seen)-1] // even the one that the cursor stands on
+				last := seen[len(seen)-1] // delete the resource that the cursor points to
 				if _, err := w.Delete(t.Context(), w.actor, scim.Users, last, scim.Conditions{}); err != nil {
 					t.Fatal(err)
 				}
@@ -327,7 +329,8 @@ func TestCursors_rejectChangedQueryOrExpiredCursor(t *testing.T) {
 	}
 }
 
-// A root query walks over users and then groups, by index and by cursor.
+// TestListAll checks that a query on the server root lists users and then groups, with both index and cursor
+// pagination.
 func TestListAll(t *testing.T) {
 	w := newTestEnv(t)
 	var want []string
@@ -374,7 +377,7 @@ func TestListAll(t *testing.T) {
 	}
 }
 
-// What is spliced and what is decoded must say the same.
+// TestRender_splicedMatchesDecoded checks that splicing and decoding produce the same representation of a resource.
 func TestRender_splicedMatchesDecoded(t *testing.T) {
 	w := newTestEnv(t)
 	u := w.create(t, scim.Users, fmt.Sprintf(benchUser, 1))

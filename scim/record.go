@@ -10,7 +10,7 @@ import (
 	"domicile/scim/schema"
 )
 
-// record is one user or group as answers are made of it.
+// record is a user or a group, in the form from which responses are rendered.
 type record struct {
 	kind       Kind
 	source     directory.Source
@@ -19,12 +19,13 @@ type record struct {
 	created    directory.Time
 	modified   directory.Time
 	version    uint64
-	attributes string // the stored document; empty: that of user
+	attributes string // the stored document; if empty, user.Attributes is used
 	user       *directory.User
 	group      *directory.Group
-	// decoded is attributes once more, where a request read them; it must not be changed.
+	// decoded caches the decoded attributes if the request has already parsed them. It must not be modified.
 	decoded schema.Object
-	// links are the members of a group that was just written: the view that it was compiled from does not have them.
+	// links holds the members of a group that was just written, because the view from before the write does not contain
+	// them.
 	links []record
 }
 
@@ -38,7 +39,7 @@ func groupRecord(g *directory.Group) record {
 		version: g.Version, attributes: g.Attributes, group: g}
 }
 
-// storedJSON is the stored document.
+// storedJSON returns the stored document as JSON.
 func (r *record) storedJSON() string {
 	if r.attributes == "" && r.user != nil {
 		return r.user.Attributes.Text()
@@ -46,7 +47,7 @@ func (r *record) storedJSON() string {
 	return r.attributes
 }
 
-// decode reads the stored document.
+// decode returns the stored document as an object.
 func (r record) decode(rt *schema.ResourceType) (schema.Object, error) {
 	if r.decoded != nil {
 		return r.decoded, nil
@@ -54,19 +55,20 @@ func (r record) decode(rt *schema.ResourceType) (schema.Object, error) {
 	return schema.Decode(rt, []byte(r.storedJSON()))
 }
 
-// afterWrite is the record after a write, without waiting for this node to apply it.
+// afterWrite returns the record as it is after a write, without waiting for this node to apply the write.
 func (r record) afterWrite(attributes string, result command.Result) record {
 	r.attributes, r.created, r.modified, r.version = attributes, result.Created, result.Modified, result.Version
 	return r
 }
 
-// isNew tells that the record was just created, so that the ledger's number for it is not known here and no group has it.
+// isNew reports whether the record was just created. A new record has no ledger number yet, and is not a member of any
+// group.
 func (r record) isNew() bool { return r.number == 0 }
 
-// isVisible reports whether the identity provider may know of the record: only what it provisioned itself.
+// isVisible reports whether the identity provider can see the record. It only sees the resources that it provisioned.
 func (r record) isVisible() bool { return r.source == directory.SourceSCIM }
 
-// display is what links to the record show.
+// display returns the value of the display sub-attribute in references to the record.
 func (r record) display() string {
 	switch {
 	case r.group != nil:
@@ -77,7 +79,7 @@ func (r record) display() string {
 	return r.user.UserName
 }
 
-// uniqueName is the name that no other record of the organization has.
+// uniqueName returns the userName of a user or the displayName of a group.
 func (r record) uniqueName() string {
 	if r.group != nil {
 		return r.group.DisplayName
@@ -92,7 +94,7 @@ func (r record) externalID() string {
 	return r.user.ExternalID
 }
 
-// findRecord returns a visible record by its id, or by the one that it had at the service before.
+// findRecord returns a visible record by its ID, or by the ID that it had in the service it was imported from.
 func findRecord(o *state.Organization, kind Kind, id string) (record, bool) {
 	if localID, ok := o.BySCIMID(kind == Groups, id); ok {
 		id = string(localID)
@@ -114,7 +116,8 @@ func findRecord(o *state.Organization, kind Kind, id string) (record, bool) {
 	return r, r.isVisible()
 }
 
-// findUserOrGroup returns a visible record of either kind by id: a member can be both. Where a user and a group were imported with one id, it is the user.
+// findUserOrGroup returns the visible user or group with the given ID, since a member can be either. If a user and a
+// group were imported with the same ID, it returns the user.
 func findUserOrGroup(o *state.Organization, id directory.ResourceID) (record, bool) {
 	if r, ok := findRecord(o, Users, string(id)); ok {
 		return r, true
@@ -122,7 +125,7 @@ func findUserOrGroup(o *state.Organization, id directory.ResourceID) (record, bo
 	return findRecord(o, Groups, string(id))
 }
 
-// findMember is findUserOrGroup for a member whose type the client may have said.
+// findMember is like findUserOrGroup, but prefers a group if the client set the member's type to Group.
 func findMember(o *state.Organization, m schema.Member) (record, bool) {
 	if strings.EqualFold(m.Type, Groups.String()) {
 		if r, ok := findRecord(o, Groups, m.ID); ok {
@@ -132,7 +135,7 @@ func findMember(o *state.Organization, m schema.Member) (record, bool) {
 	return findUserOrGroup(o, directory.ResourceID(m.ID))
 }
 
-// findByNumber returns a visible record of either kind by number.
+// findByNumber returns the visible user or group with the given ledger number.
 func findByNumber(o *state.Organization, n directory.Number) (record, bool) {
 	if u, ok := o.UserByNumber(n); ok {
 		r := userRecord(u)
@@ -149,7 +152,7 @@ func findGroupByNumber(o *state.Organization, n directory.Number) (record, bool)
 	return record{}, false
 }
 
-// visibleRecords are the visible records of a sequence.
+// visibleRecords converts the items of seq to records, and skips those that are not visible.
 func visibleRecords[T any](seq iter.Seq[T], toRecord func(T) record) iter.Seq[record] {
 	return func(yield func(record) bool) {
 		for item := range seq {
@@ -160,7 +163,7 @@ func visibleRecords[T any](seq iter.Seq[T], toRecord func(T) record) iter.Seq[re
 	}
 }
 
-// countRecords is how many records of a kind are visible.
+// countRecords returns the number of visible records of a resource type.
 func countRecords(o *state.Organization, kind Kind) int {
 	if kind == Users {
 		return o.UserCount(directory.SourceSCIM)
@@ -168,7 +171,8 @@ func countRecords(o *state.Organization, kind Kind) int {
 	return o.GroupCount(directory.SourceSCIM)
 }
 
-// recordsFrom iterates over the visible records of a kind in creation order, from a position counted from 0.
+// recordsFrom returns an iterator over the visible records of a resource type in creation order, starting at a
+// zero-based position.
 func recordsFrom(o *state.Organization, kind Kind, position int) iter.Seq[record] {
 	if kind == Users {
 		return visibleRecords(o.Users(directory.SourceSCIM, position), userRecord)
@@ -176,7 +180,8 @@ func recordsFrom(o *state.Organization, kind Kind, position int) iter.Seq[record
 	return visibleRecords(o.Groups(directory.SourceSCIM, position), groupRecord)
 }
 
-// recordsAfter iterates over the visible records of a kind whose number is above n, in creation order.
+// recordsAfter returns an iterator over the visible records of a resource type whose number is greater than n, in
+// creation order.
 func recordsAfter(o *state.Organization, kind Kind, n directory.Number) iter.Seq[record] {
 	if kind == Users {
 		return visibleRecords(o.UsersAfter(directory.SourceSCIM, n), userRecord)

@@ -10,15 +10,15 @@ import (
 	"domicile/scim/schema"
 )
 
-// view is an organization as of one moment, and what answering from it needs: where links point, and what its resources
-// look like.
+// view is an organization at one point in time, together with the base URL and the resource types that are needed to
+// render its resources.
 type view struct {
 	base  string
 	types *resourceTypes
 	*state.Organization
 }
 
-// scimID returns the id that the identity provider knows a record by.
+// scimID returns the ID under which the identity provider knows a record.
 func (v *view) scimID(r *record) string {
 	if r.isNew() {
 		return string(r.id)
@@ -26,20 +26,21 @@ func (v *view) scimID(r *record) string {
 	return v.SCIMID(r.id)
 }
 
-// selection is what of a resource a client wants to see.
+// selection describes which attributes of a resource the client requested.
 type selection struct {
-	// spliced answers are the stored bytes with a head in front, and decode nothing.
+	// spliced is true if the response can be built by prepending a few attributes to the stored bytes, without decoding
+	// them.
 	spliced bool
-	// members reports whether a spliced answer has members.
+	// members is true if a spliced response includes the group's members.
 	members    bool
 	projection [kinds]schema.Projection
 }
 
-// selectAll is what is shown when nothing was asked for.
+// selectAll returns the selection that includes all attributes.
 func selectAll() selection { return selection{spliced: true, members: true} }
 
-// compileSelection compiles the projection of a request. Leaving out exactly the members, as Entra does with every look-up, needs no
-// decoding.
+// compileSelection compiles the attributes and excludedAttributes parameters. Excluding only the members, as Entra ID
+// does in every lookup, needs no decoding.
 func (t *resourceTypes) compileSelection(q *Query) selection {
 	if t.returnsAll && !q.hasProjection() {
 		return selectAll()
@@ -59,7 +60,7 @@ func (t *resourceTypes) compileSelection(q *Query) selection {
 	return s
 }
 
-// appendResource writes one resource.
+// appendResource appends the selected attributes of a resource as JSON.
 func (s *selection) appendResource(out []byte, v *view, r *record) ([]byte, error) {
 	if s.spliced {
 		return v.splice(out, r, s.members), nil
@@ -71,10 +72,11 @@ func (s *selection) appendResource(out []byte, v *view, r *record) ([]byte, erro
 	return append(out, schema.Marshal(v.types.byKind[r.kind], s.projection[r.kind].Apply(o))...), nil
 }
 
-// typicalLinkSize is about how long an element of members is, without the base of its URL.
+// typicalLinkSize is the approximate size in bytes of one element of members, excluding the base URL.
 const typicalLinkSize = 160
 
-// splice writes, ids needing no escape (directory.ValidateSCIMID), {"id":…,"meta":…,"groups":…, and then the stored document after its brace.
+// splice appends a resource without decoding it. It writes id, meta, and groups or members, followed by the stored
+// document without its opening brace. IDs need no JSON escaping (see directory.ValidateSCIMID).
 func (v *view) splice(out []byte, r *record, members bool) []byte {
 	id := v.scimID(r)
 	out = append(out, `{"id":"`...)
@@ -110,7 +112,7 @@ func (v *view) splice(out []byte, r *record, members bool) []byte {
 	}
 	comma := len(out) - 1
 	out = r.user.Attributes.Append(out[:comma])
-	out[comma] = ',' // in place of the brace
+	out[comma] = ',' // overwrite the document's opening brace
 	return out
 }
 
@@ -122,7 +124,7 @@ func (v *view) spliceGroups(out []byte, r *record) []byte {
 	start := len(out)
 	out = v.appendLinks(out, resolveNumbers(v.Organization, slices.Values(direct), findGroupByNumber), "direct")
 	if len(out) == start {
-		return out[:mark] // none that is shown
+		return out[:mark] // the user has no visible groups
 	}
 	if indirect := indirectGroups(v.Organization, direct); len(indirect) > 0 {
 		out = append(out, ',')
@@ -131,7 +133,7 @@ func (v *view) spliceGroups(out []byte, r *record) []byte {
 	return append(out, `],`...)
 }
 
-// members are what a group's document lists.
+// members returns an iterator over the visible members of a group.
 func (v *view) members(r *record) iter.Seq[record] {
 	if r.isNew() || r.links != nil {
 		return slices.Values(r.links)
@@ -139,7 +141,7 @@ func (v *view) members(r *record) iter.Seq[record] {
 	return resolveNumbers(v.Organization, v.MembersOf(r.number), findByNumber)
 }
 
-// resolveNumbers are the visible records behind the numbers of one side of a membership.
+// resolveNumbers returns an iterator over the visible records with the given ledger numbers.
 func resolveNumbers(o *state.Organization, numbers iter.Seq[directory.Number], find func(*state.Organization, directory.Number) (record, bool)) iter.Seq[record] {
 	return func(yield func(record) bool) {
 		for n := range numbers {
@@ -150,7 +152,8 @@ func resolveNumbers(o *state.Organization, numbers iter.Seq[directory.Number], f
 	}
 }
 
-// appendLinks writes the elements of members or groups (RFC 7643 §4.1.2, §4.2). The type of a member is its kind.
+// appendLinks appends the elements of the members or groups attribute (RFC 7643 §4.1.2, §4.2). The type sub-attribute
+// is label, or the record's resource type if label is empty.
 func (v *view) appendLinks(out []byte, records iter.Seq[record], label string) []byte {
 	first := true
 	for r := range records {
@@ -176,7 +179,8 @@ func (v *view) appendLinks(out []byte, records iter.Seq[record], label string) [
 	return out
 }
 
-// appendLocation writes the absolute URL of a resource. The base is the operator's, and our own ids need no escaping.
+// appendLocation appends the absolute URL of a resource. Only imported IDs are escaped, because the base URL comes from
+// the operator and our own IDs are URL-safe.
 func (v *view) appendLocation(out []byte, r *record, id string) []byte {
 	if id != string(r.id) {
 		id = url.PathEscape(id)
@@ -191,10 +195,11 @@ func (v *view) location(r *record) string {
 	return string(v.appendLocation(make([]byte, 0, 256), r, v.scimID(r)))
 }
 
-// maxIndirect bounds the groups that are looked at for indirect memberships.
+// maxIndirect is the maximum number of groups that are visited to find indirect memberships.
 const maxIndirect = 1000
 
-// indirectGroups are the groups that contain others, nearest first. Cycles end where they began.
+// indirectGroups returns the groups that transitively contain the direct groups, nearest first. Each group is visited
+// once, so cycles are safe.
 func indirectGroups(o *state.Organization, direct []directory.Number) []record {
 	if !slices.ContainsFunc(direct, o.InAnyGroup) {
 		return nil
@@ -219,7 +224,8 @@ func indirectGroups(o *state.Organization, direct []directory.Number) []record {
 	return found
 }
 
-// toObject decodes a resource and adds the parts that are kept elsewhere, where they are wanted: meta, groups, members.
+// toObject decodes a resource and adds the attributes that are stored separately: id always, and meta, groups and
+// members if wants returns true for them.
 func (v *view) toObject(r *record, wants func(attribute string) bool) (schema.Object, error) {
 	o, err := schema.Decode(v.types.byKind[r.kind], []byte(r.storedJSON()))
 	if err != nil {
@@ -234,7 +240,8 @@ func (v *view) toObject(r *record, wants func(attribute string) bool) (schema.Ob
 	return o, nil
 }
 
-// isStoredSeparately reports whether the ledger has an attribute beside the document, or also there.
+// isStoredSeparately reports whether the ledger stores an attribute outside the document. Some of these attributes are
+// in the document as well.
 func isStoredSeparately(kind Kind, name string) bool {
 	switch name {
 	case "id", "meta", "externalId":
@@ -247,7 +254,7 @@ func isStoredSeparately(kind Kind, name string) bool {
 	return false
 }
 
-// addAttribute puts an attribute that is apart into a resource, if the resource has it.
+// addAttribute adds a separately stored attribute to o, if the resource has a value for it.
 func (v *view) addAttribute(o schema.Object, r *record, name string) {
 	switch name {
 	case "id":

@@ -11,26 +11,25 @@ import (
 	"domicile/scim/schema"
 )
 
-// request is one request on its way through the engine: who asks, for what, in which dialect, and what the sync log will
-// tell of it. An operation begins one, and ends it with the answer.
+// request holds the state of one SCIM request: the actor, the operation, the dialect and the data for the sync log.
+// Each operation creates it with newRequest and ends it with finish.
 type request struct {
 	*Engine
 	Actor
 	dialect   schema.Dialect
-	kind      Kind   // kinds: of no one kind
-	operation string // in metrics
+	kind      Kind   // equal to kinds if the request is not for a specific resource type
+	operation string // metric label
 	quirks    schema.Quirks
-	note      directory.SyncNote // rides in the command of a write
+	note      directory.SyncNote // attached to the command of a write
 
-	// What a failure is told with.
+	// These fields describe a failure in the sync log.
 	id               string
 	name             string
 	body             requestBody
-	lastTypes        *resourceTypes      // that the request saw last
-	lastOrganization *state.Organization // likewise; nil: it took no view
+	lastTypes        *resourceTypes      // most recently loaded resource types
+	lastOrganization *state.Organization // from the most recent view; nil if no view was loaded
 }
 
-// newRequest is how every operation begins.
 func (e *Engine) newRequest(a Actor, method directory.SyncMethod, operation string, kind Kind) request {
 	return request{
 		Engine: e, Actor: a, dialect: e.dialect(a.Profile), kind: kind, operation: operation,
@@ -38,15 +37,15 @@ func (e *Engine) newRequest(a Actor, method directory.SyncMethod, operation stri
 	}
 }
 
-// finish is how every operation ends; it is deferred with the addresses of what the operation returns.
+// finish updates the metrics and the sync log. Operations defer it with pointers to their named results.
 func (r *request) finish(resp *Response, err *error) {
 	resp.Quirks = r.quirks
 	r.Metrics.countOperation(r.kind, r.operation, resp, *err)
 	r.recordOutcome(resp, *err)
 }
 
-// recordOutcome lets the sync log know of what no write carries: a failure, and a request that changed nothing while what it named was
-// left out.
+// recordOutcome adds outcomes to the sync log that no command records: failures, and requests that changed nothing
+// while part of their input was ignored.
 func (r *request) recordOutcome(resp *Response, err error) {
 	r.copyQuirksToNote()
 	switch {
@@ -57,14 +56,16 @@ func (r *request) recordOutcome(resp *Response, err error) {
 	}
 }
 
-// hasIgnoredInput reports whether the request had something that could have changed more. A PUT says of many lists that they have no
-// value; a PATCH names what is to change.
+// hasIgnoredInput reports whether the request contained input that was ignored and might have changed the resource.
+// List elements without a value only count for a PATCH, which names what it wants to change. A PUT routinely contains
+// such elements.
 func (r *request) hasIgnoredInput() bool {
 	return len(r.note.LeftOut) > 0 ||
 		r.note.Method == directory.SyncPatch && slices.Contains(r.note.Quirks, schema.LabelsOnly.Name())
 }
 
-// copyQuirksToNote says in the note what was tolerated, and what was left out by that.
+// copyQuirksToNote copies the tolerated quirks, and the attributes that were ignored because of them, to the sync log
+// note.
 func (r *request) copyQuirksToNote() {
 	r.note.Quirks, r.note.LeftOut = nil, nil
 	for _, c := range r.quirks {
@@ -75,7 +76,8 @@ func (r *request) copyQuirksToNote() {
 	}
 }
 
-// tolerate reports whether the dialect grants a quirk that the service itself acts on, and notes that it was used.
+// tolerate reports whether the dialect allows a quirk that the engine implements itself. If so, it records that the
+// quirk was used.
 func (r *request) tolerate(t schema.Quirk, path string) bool {
 	if !r.dialect.Allows(t) {
 		return false
@@ -84,7 +86,7 @@ func (r *request) tolerate(t schema.Quirk, path string) bool {
 	return true
 }
 
-// loadView returns the organization as of a view that is at least so fresh.
+// loadView returns a view of the actor's organization with at least the given freshness.
 func (r *request) loadView(ctx context.Context, f state.Freshness) (view, error) {
 	v, err := r.Viewer.View(ctx, f)
 	if err != nil {
@@ -102,17 +104,17 @@ func (r *request) loadView(ctx context.Context, f state.Freshness) (view, error)
 	return view{r.Base(r.Organization), t, o}, err
 }
 
-// actorName is how the ledger knows who asked.
+// actorName returns the name under which the ledger records the actor.
 func (r *request) actorName() string { return "token:" + string(r.Token) }
 
-// propose puts a write through the log, with what the sync log tells of it.
+// propose proposes a write together with its sync log note.
 func (r *request) propose(ctx context.Context, p command.Payload) (command.Result, error) {
 	r.copyQuirksToNote()
 	note := r.note
 	return r.send(ctx, command.Command{Organization: r.Organization, Actor: r.actorName(), Note: &note, Payload: p})
 }
 
-// proposePart is propose for what is only part of a write, of which the sync log tells nothing.
+// proposePart is like propose, but adds no sync log entry. It is used for the staged parts of a write.
 func (r *request) proposePart(ctx context.Context, p command.Payload) error {
 	_, err := r.send(ctx, command.Command{Organization: r.Organization, Actor: r.actorName(), Payload: p})
 	return err
@@ -135,14 +137,14 @@ func appendUnique(list []string, name string) []string {
 	return append(list, name)
 }
 
-// requestBody is the body of a write: as it came, or decoded already because it is part of a Bulk request.
+// requestBody is the body of a write. It is either raw, or already decoded if it is part of a bulk request.
 type requestBody struct {
 	raw     []byte
 	value   any
 	decoded bool
 }
 
-// parseResource reads the body of a POST or PUT.
+// parseResource parses the body of a POST or PUT.
 func (c requestBody) parseResource(rt *schema.ResourceType, d schema.Dialect) (schema.Object, []schema.QuirkUse, error) {
 	if !c.decoded {
 		v, err := schema.DecodeJSON(c.raw)
@@ -154,7 +156,7 @@ func (c requestBody) parseResource(rt *schema.ResourceType, d schema.Dialect) (s
 	return patch.Read(rt, c.value, d)
 }
 
-// parsePatch reads the body of a PATCH.
+// parsePatch parses the body of a PATCH.
 func (c requestBody) parsePatch(rt *schema.ResourceType, d schema.Dialect) (*patch.Document, error) {
 	if c.decoded {
 		return patch.ReadDocument(rt, c.value, d)

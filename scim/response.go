@@ -9,24 +9,24 @@ import (
 	"domicile/text"
 )
 
-// Response is an answer, ready to be written.
+// Response is an encoded SCIM response.
 type Response struct {
 	Status int
-	// Body is JSON, or nil for an answer without a body. It belongs to a pool: Release it when it is written.
+	// Body is JSON, or nil if the response has no body. It comes from a pool, so call Release after writing it.
 	Body []byte
-	// ETag is the version of the one resource that the answer is about, empty for lists.
+	// ETag is the version of the resource. It is empty for lists.
 	ETag string
-	// Location is the absolute URL of that resource.
+	// Location is the absolute URL of the resource.
 	Location string
-	// NoOp tells that a write changed nothing.
+	// NoOp is true if a write changed nothing.
 	NoOp bool
-	// Quirks is what was tolerated of the request.
+	// Quirks lists the deviations from the RFCs that were tolerated in the request.
 	Quirks []schema.QuirkUse
 
 	buffer *buffer
 }
 
-// Release gives Body back. Body must not be used afterwards; calling it again is harmless.
+// Release returns Body to its pool. Body must not be used afterwards. It is safe to call Release more than once.
 func (r *Response) Release() {
 	if r.buffer == nil {
 		return
@@ -36,8 +36,8 @@ func (r *Response) Release() {
 	r.buffer, r.Body = nil, nil
 }
 
-// buffer is memory that is used again: the bytes of an answer, and the records of its page. The largest are left to the
-// collector.
+// buffer holds reusable memory for the bytes of a response and the records of its page. Buffers larger than maxPooled
+// are not reused.
 type buffer struct {
 	pool    *sync.Pool
 	bytes   []byte
@@ -56,17 +56,18 @@ func (e *Engine) newBuffer() *buffer {
 }
 
 func (b *buffer) free() {
-	clear(b.records) // they would keep the ledger's past alive
+	clear(b.records) // let the garbage collector free old ledger state
 	b.records = b.records[:0]
 	if cap(b.bytes) <= maxPooled {
 		b.pool.Put(b)
 	}
 }
 
-// setBody makes the buffer the body.
+// setBody makes b the response body. The response takes ownership of b.
 func (r *Response) setBody(b *buffer) { r.buffer, r.Body = b, b.bytes }
 
-// etag is the entity tag of a version (RFC 7644 §3.14): weak, as projections of one version differ in bytes.
+// etag returns the entity tag for a version (RFC 7644 §3.14). The tag is weak because the bytes of a version depend on
+// the selected attributes.
 func etag(version uint64) string { return string(appendETag(make([]byte, 0, 24), version)) }
 
 func appendETag(out []byte, version uint64) []byte {
@@ -75,7 +76,7 @@ func appendETag(out []byte, version uint64) []byte {
 	return append(out, '"')
 }
 
-// checkIfMatch refuses a write whose If-Match names another version.
+// checkIfMatch returns a 412 error if If-Match is set and does not match version.
 func (c Conditions) checkIfMatch(version uint64) error {
 	if c.IfMatch == "" || matchesETag(c.IfMatch, version) {
 		return nil
@@ -84,7 +85,8 @@ func (c Conditions) checkIfMatch(version uint64) error {
 		Detail: "the resource has changed: it is at version " + etag(version) + ", and If-Match wants " + describeTags(c.IfMatch)}
 }
 
-// describeTags returns the beginning of a header's list of tags, which has quotes of its own.
+// describeTags shortens a list of entity tags for an error message. It adds no quotes, because the tags are already
+// quoted.
 func describeTags(header string) string {
 	const maxLength = 64
 	if strings.ContainsFunc(header, isUnprintable) {
@@ -96,7 +98,7 @@ func describeTags(header string) string {
 	return header
 }
 
-// prefers reports whether the Prefer header asks for a preference such as return=minimal.
+// prefers reports whether the Prefer header contains a preference, such as return=minimal.
 func (c Conditions) prefers(preference string) bool {
 	for part := range strings.SplitSeq(c.Prefer, ",") {
 		part, _, _ = strings.Cut(part, ";")
@@ -107,7 +109,7 @@ func (c Conditions) prefers(preference string) bool {
 	return false
 }
 
-// matchesETag reports whether a header's list of tags has a version.
+// matchesETag reports whether a header's list of entity tags matches version.
 func matchesETag(header string, version uint64) bool {
 	return text.MatchesETag(header, strconv.FormatUint(version, 10))
 }

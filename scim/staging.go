@@ -12,12 +12,12 @@ import (
 	"domicile/internal/seal"
 )
 
-// needsStaging reports whether a change of so many members has to be staged.
+// needsStaging reports whether a change of this many members is too large for one command.
 func needsStaging(members int) bool { return members > directory.MaxStagedIDs }
 
-// proposeWithMembers proposes a command that changes members, all in one step. Those of a large change are brought to the ledger
-// in parts before; the command then names the change instead of the members. A change that did not wait long enough is
-// brought once more.
+// proposeWithMembers calls propose to change members atomically. A large change is first staged in the ledger in parts,
+// and the command then refers to the staged change instead of listing the members. If the staged change has expired by
+// then, it is staged once more.
 func (r *request) proposeWithMembers(ctx context.Context, add, remove []directory.ResourceID,
 	propose func(add, remove []directory.ResourceID, staged directory.ChangeID) (command.Result, error)) (command.Result, error) {
 	if !needsStaging(len(add) + len(remove)) {
@@ -35,10 +35,10 @@ func (r *request) proposeWithMembers(ctx context.Context, add, remove []director
 	}
 }
 
-// maxConcurrentParts is how many parts of a change are sent at a time: their order means nothing.
+// maxConcurrentParts is the number of parts of a change that are proposed concurrently. Their order does not matter.
 const maxConcurrentParts = 8
 
-// stage brings a change of members to the ledger, where it does nothing by itself.
+// stage stores a membership change in the ledger. It has no effect until a command refers to the returned ID.
 func (r *request) stage(ctx context.Context, add, remove []directory.ResourceID) (directory.ChangeID, error) {
 	change, total := directory.ChangeID(seal.NewRequestID()), len(add)+len(remove)
 	parts, ctx := errgroup.WithContext(ctx)
@@ -52,13 +52,14 @@ func (r *request) stage(ctx context.Context, add, remove []directory.ResourceID)
 	return change, retryIfStagingFull(parts.Wait(), total)
 }
 
-// isStagingExpired tells that the ledger does not have a staged change any more.
+// isStagingExpired reports whether err means that the ledger no longer has a staged change.
 func isStagingExpired(err error) bool {
 	ledgerErr, ok := errors.AsType[*directory.Error](err)
 	return ok && ledgerErr.Kind == directory.KindStale && ledgerErr.Field == "members"
 }
 
-// retryIfStagingFull tells a client to come back when its change would fit, were it not for others that wait.
+// retryIfStagingFull converts err to a temporary error if the change only failed to fit because other changes are
+// staged. It returns any other error unchanged.
 func retryIfStagingFull(err error, members int) error {
 	if directory.KindOf(err) == directory.KindTooLarge && members <= directory.MaxStagedNumbers {
 		return directory.Unavailable(time.Duration(directory.StagedTTL)*time.Microsecond/4, err, "too many large changes of members wait")
@@ -66,7 +67,7 @@ func retryIfStagingFull(err error, members int) error {
 	return err
 }
 
-// splitAt splits a list after at most n items.
+// splitAt splits list after at most n items.
 func splitAt[T any](list []T, n int) (head, tail []T) {
 	n = min(n, len(list))
 	return list[:n], list[n:]

@@ -14,7 +14,8 @@ import (
 	"domicile/scim"
 )
 
-// populate adds users behind the engine's back, quickly, and returns their ids in order.
+// populate creates n users directly in the ledger, which is faster than using the engine, and returns their IDs in
+// order.
 func (w *testEnv) populate(t testing.TB, n int) []string {
 	t.Helper()
 	ids := make([]string, n)
@@ -40,10 +41,11 @@ func memberValuesJSON(ids []string) string {
 	return `[{"value":"` + strings.Join(ids, `"},{"value":"`) + `"}]`
 }
 
-// largeChange is a change of members that one command does not hold.
+// largeChange is a number of members that does not fit in one command.
 const largeChange = 2*directory.MaxStagedIDs + 1
 
-// allowGroupSizes fails the test when a group is ever seen with some of the members of a change.
+// allowGroupSizes fails the test if any group has a size other than the allowed ones before a command, which would mean
+// that a change was partially applied.
 func (w *testEnv) allowGroupSizes(t testing.TB, allowed ...int) {
 	w.ledger.BeforeApply(func(command.Command) error {
 		for g := range w.currentOrganization().AllGroups() {
@@ -55,7 +57,8 @@ func (w *testEnv) allowGroupSizes(t testing.TB, allowed ...int) {
 	})
 }
 
-// A large change takes effect as a whole, in one command that the sync log tells of.
+// TestStaging_appliesLargeChangeAtomically checks that a large change takes effect in one command, with one entry in
+// the sync log.
 func TestStaging_appliesLargeChangeAtomically(t *testing.T) {
 	w := newTestEnvWithRecorder(t)
 	users := w.populate(t, 2*largeChange)
@@ -98,7 +101,8 @@ func TestStaging_appliesLargeChangeAtomically(t *testing.T) {
 	}
 }
 
-// What waited too long is sent once more; what cannot be is left alone.
+// TestStaging_retriesExpiredChange checks that a staged change that the ledger has dropped is staged again, and that no
+// group is created if this keeps failing.
 func TestStaging_retriesExpiredChange(t *testing.T) {
 	w := newTestEnv(t)
 	users := w.populate(t, largeChange)
@@ -127,7 +131,8 @@ func TestStaging_retriesExpiredChange(t *testing.T) {
 	}
 }
 
-// A large change that cannot succeed stages nothing; one that finds no room is told to come back.
+// TestStaging_rejectsConflictsAndFullQueue checks that a large change with a duplicate name stages nothing, and that
+// the client is told to retry if too many changes are staged.
 func TestStaging_rejectsConflictsAndFullQueue(t *testing.T) {
 	w := newTestEnv(t)
 	users := w.populate(t, largeChange)
@@ -150,11 +155,12 @@ func TestStaging_rejectsConflictsAndFullQueue(t *testing.T) {
 	if scimErr := wantError(t, err, 503, ""); scimErr.RetryAfter != 30 {
 		t.Errorf("come back after %d s", scimErr.RetryAfter)
 	}
-	// Changes that are not large go on.
+	// Small changes still succeed.
 	w.patch(t, scim.Groups, g, `{"op":"add","path":"members","value":`+memberValuesJSON(users[:directory.MaxStagedIDs])+`}`)
 }
 
-// BenchmarkLargeGroup does to one group, in a single request each, what the largest identity providers' groups need.
+// BenchmarkLargeGroup creates, patches, replaces and deletes a group as large as the largest ones of identity
+// providers, with a single request for each step.
 func BenchmarkLargeGroup(b *testing.B) {
 	const size = 100_000
 	w := newTestEnv(b)

@@ -15,7 +15,7 @@ import (
 	"domicile/scim/synclog"
 )
 
-// syncRows returns the sync log, oldest first, with what the recorder has.
+// syncRows flushes the recorder and returns the sync log, oldest row first.
 func (w *testEnv) syncRows(t testing.TB) []directory.SyncRow {
 	t.Helper()
 	w.Recorder.Flush(t.Context())
@@ -27,7 +27,8 @@ func (w *testEnv) syncRows(t testing.TB) []directory.SyncRow {
 	return rows
 }
 
-// newTestEnvWithRecorder is a world whose failures are written down, and whose requests have an id and a client.
+// newTestEnvWithRecorder returns a testEnv that records failures in the sync log. Its requests have a request ID and a
+// client name.
 func newTestEnvWithRecorder(t testing.TB) *testEnv {
 	t.Helper()
 	w := newTestEnv(t)
@@ -36,12 +37,13 @@ func newTestEnvWithRecorder(t testing.TB) *testEnv {
 	return w
 }
 
-// Every write that changes something is one row, in the command that writes; no-ops and reads are none.
+// TestSyncLog_recordsEachEffectiveWrite checks that every write that changes something adds one row, and that no-ops
+// and reads add none.
 func TestSyncLog_recordsEachEffectiveWrite(t *testing.T) {
 	w := newTestEnvWithRecorder(t)
 	id := w.create(t, scim.Users, fmt.Sprintf(`{"schemas":[%q],"userName":"anna","password":"secret-1","nickName":"n","active":"True"}`, userURN))
 	w.patch(t, scim.Users, id, `{"op":"Replace","path":"title","value":"Boss"},{"op":"replace","path":"password","value":"secret-2"}`)
-	w.patch(t, scim.Users, id, `{"op":"replace","path":"title","value":"Boss"}`) // nothing new
+	w.patch(t, scim.Users, id, `{"op":"replace","path":"title","value":"Boss"}`) // no-op
 	if _, err := w.replace(scim.Users, id, userJSON("anna"), scim.Conditions{}); err != nil {
 		t.Fatal(err)
 	}
@@ -84,7 +86,8 @@ func TestSyncLog_recordsEachEffectiveWrite(t *testing.T) {
 	}
 }
 
-// What no schema and no directory has is left out, and named: in the row of the write, or of the PATCH that did nothing else.
+// TestSyncLog_listsIgnoredInput checks that unknown attributes and members are ignored and listed in the sync log, even
+// if the request changes nothing else.
 func TestSyncLog_listsIgnoredInput(t *testing.T) {
 	w := newTestEnvWithRecorder(t)
 	id := w.create(t, scim.Users, fmt.Sprintf(`{"schemas":[%q],"userName":"anna","shoeSize":43,"emails":[{"value":"a@x","colour":"red"}]}`, userURN))
@@ -111,7 +114,8 @@ func TestSyncLog_listsIgnoredInput(t *testing.T) {
 	}
 }
 
-// What was refused is a row, with the body that was sent; what says nothing about the request is none.
+// TestSyncLog_recordsRejectedRequests checks that a rejected request adds a row with its redacted body, unless the
+// error is unrelated to the request's content.
 func TestSyncLog_recordsRejectedRequests(t *testing.T) {
 	w := newTestEnvWithRecorder(t)
 	id := w.create(t, scim.Users, userJSON("anna"))
@@ -130,7 +134,7 @@ func TestSyncLog_recordsRejectedRequests(t *testing.T) {
 	wantRejected(w.List(t.Context(), w.actor, scim.Users, scim.Query{Filter: `userName eq "a" or`, HasFilter: true}))
 	wantRejected(w.List(t.Context(), w.actor, scim.Users, scim.Query{Filter: `password eq "secret-3"`, HasFilter: true}))
 	wantRejected(w.List(t.Context(), w.actor, scim.Users, scim.Query{Filter: `title eq "x" "password secret-4"`, HasFilter: true}))
-	wantRejected(w.Get(t.Context(), w.actor, scim.Users, "nobody", scim.Query{}, scim.Conditions{})) // asked to find out
+	wantRejected(w.Get(t.Context(), w.actor, scim.Users, "nobody", scim.Query{}, scim.Conditions{})) // an existence check, which is not logged
 	_ = w.RecordRejection(w.actor, "POST", "/Users", &scim.Error{Status: 415, Detail: "send JSON"})
 	_ = w.RecordRejection(w.actor, "HEAD", "/Users/1", &scim.Error{Status: 404, Detail: "not here"})
 	_ = w.RecordRejection(w.actor, "PUT", "/Groups/1", &scim.Error{Status: 429, Detail: "slowly"})
@@ -173,7 +177,6 @@ func TestSyncLog_recordsRejectedRequests(t *testing.T) {
 	}
 }
 
-// Of a Bulk request each operation is a row of its own.
 func TestSyncLog_recordsEachBulkOperation(t *testing.T) {
 	w := newTestEnvWithRecorder(t)
 	w.sendBulk(t,
@@ -195,7 +198,8 @@ func TestSyncLog_recordsEachBulkOperation(t *testing.T) {
 	}
 }
 
-// A dry run answers as the request would be, tells what it would do, and does nothing.
+// TestDryRun checks that a dry run returns the same response as the real request, reports its effects, and changes
+// nothing.
 func TestDryRun(t *testing.T) {
 	w := newTestEnvWithRecorder(t)
 	a, b := w.create(t, scim.Users, userJSON("anna")), w.create(t, scim.Users, userJSON("bert"))
@@ -207,7 +211,7 @@ func TestDryRun(t *testing.T) {
 	for name, c := range map[string]struct {
 		request api.ScimTrial
 		status  int
-		body    string // part of it
+		body    string // substring of the response body
 		effects string
 	}{
 		"create": {api.ScimTrial{Method: "POST", Path: "/Users", Body: []byte(userJSON("new"))}, 201, `"userName":"new"`, "POST User/new true [] [] []"},
@@ -237,7 +241,7 @@ func TestDryRun(t *testing.T) {
 		for _, f := range got.Effects {
 			added := fmt.Sprint(f.Added)
 			if name == "bulk" && len(f.Added) == 1 {
-				added = "[*]" // an example of an id
+				added = "[*]" // the ID is random
 			}
 			effects = append(effects, fmt.Sprintf("%s %s/%s %t %v %s %v", f.Method, f.Resource, f.Name, f.Changed, f.Attributes, added, f.Removed))
 		}
@@ -253,7 +257,7 @@ func TestDryRun(t *testing.T) {
 	}
 }
 
-// A row of the sync log can be tried again.
+// TestReplay checks which rows of the sync log can be replayed, and with what result.
 func TestReplay(t *testing.T) {
 	w := newTestEnvWithRecorder(t)
 	id := w.create(t, scim.Users, userJSON("anna"))

@@ -11,14 +11,14 @@ import (
 	"domicile/scim/schema"
 )
 
-// resourceTypes are the resource types of an organization: those of the RFCs with the extension schemas that it defined. They are
-// immutable.
+// resourceTypes holds the resource types of an organization: the standard ones, extended by the organization's own
+// schemas. It is immutable.
 type resourceTypes struct {
 	version uint64 // state.Organization.SchemasVersion
 	byKind  [kinds]*schema.ResourceType
-	// returnsAll tells that a stored document is what is shown of it when nothing was asked for.
+	// returnsAll is true if every stored attribute is returned by default.
 	returnsAll bool
-	// secrets are the names, folded, of attributes that are never shown. They are few.
+	// secrets is the small set of case-folded names of attributes that are never returned.
 	secrets map[string]bool
 }
 
@@ -44,7 +44,7 @@ func (t *resourceTypes) addSecrets(attributes []schema.Attribute) {
 	}
 }
 
-// mentionsSecret reports whether a name, a path or a filter names an attribute that is never shown.
+// mentionsSecret reports whether a name, path or filter refers to an attribute that is never returned.
 func (t *resourceTypes) mentionsSecret(text string) bool {
 	isSeparator := func(c rune) bool {
 		return !unicode.IsLetter(c) && !unicode.IsDigit(c) && c != '_' && c != '-' && c != '$'
@@ -57,7 +57,7 @@ func (t *resourceTypes) mentionsSecret(text string) bool {
 	return false
 }
 
-// maxDocument bounds a stored document: a resource is not a file store.
+// maxDocument is the maximum size of a stored document in bytes. Resources are not meant to hold files.
 const maxDocument = 256 << 10
 
 // encode returns the stored form of a resource.
@@ -69,14 +69,16 @@ func (t *resourceTypes) encode(kind Kind, o schema.Object) (string, error) {
 	return string(document), nil
 }
 
-// maxCachedTypes is how many organizations' types are kept; making them again takes well under a millisecond.
+// maxCachedTypes is the maximum number of organizations in the cache. Rebuilding an entry takes well under a
+// millisecond.
 const maxCachedTypes = 1000
 
-// typeCache keeps the types of organizations that defined schemas. All others share the standard ones.
+// typeCache caches the resource types of organizations with custom schemas. All other organizations share the standard
+// types.
 type typeCache struct {
 	standard *resourceTypes
 
-	mu      sync.RWMutex // guards what follows
+	mu      sync.RWMutex // guards entries
 	entries map[directory.OrganizationID]*resourceTypes
 }
 
@@ -91,7 +93,8 @@ func (c *typeCache) isStandard(rt *schema.ResourceType) bool {
 	return rt == c.standard.byKind[Users] || rt == c.standard.byKind[Groups]
 }
 
-// get returns an organization's types as of one moment. The error is a fault: the ledger has a schema that cannot be read.
+// get returns the resource types for the schemas in o. It only fails if the ledger contains a schema that cannot be
+// parsed, which is an internal error.
 func (c *typeCache) get(o *state.Organization) (*resourceTypes, error) {
 	if o.SchemaCount() == 0 {
 		return c.standard, nil

@@ -19,11 +19,11 @@ import (
 
 const (
 	badgeURN = "urn:example:Badge"
-	deskURN  = "urn:example:Badge:Desk" // begins like the other
+	deskURN  = "urn:example:Badge:Desk" // has badgeURN as a prefix
 	siteURN  = "urn:example:Site"
 )
 
-// defineSchema gives an organization a schema of its own.
+// defineSchema adds a custom extension schema to an organization.
 func (w *testEnv) defineSchema(t testing.TB, org directory.OrganizationID, resource, urn, attributes string) {
 	t.Helper()
 	s, err := schema.ParseExtension(fmt.Appendf(nil, `{"id":%q,"name":"N","description":"D","attributes":[%s]}`, urn, attributes))
@@ -42,7 +42,8 @@ const (
 	siteAttributes = `{"name":"city","type":"string","multiValued":false,"description":"d"}`
 )
 
-// What is emptied of an organization's own schema is gone from the stored document and from the answer, however that is said.
+// TestCustomSchemas_omitEmptyExtension checks that an extension whose attributes were all cleared disappears from the
+// stored document and the response, for every way of clearing them.
 func TestCustomSchemas_omitEmptyExtension(t *testing.T) {
 	w := newTestEnv(t)
 	w.defineSchema(t, w.org, "User", deskURN, deskAttributes+`,{"name":"seat","type":"complex","multiValued":true,"description":"d","subAttributes":[{"name":"value"},{"name":"type"}]}`)
@@ -78,7 +79,8 @@ func TestCustomSchemas_omitEmptyExtension(t *testing.T) {
 	}
 }
 
-// An organization's own schemas are attributes like any other, and nobody else's.
+// TestCustomSchemas_behaveLikeStandardAttributes checks that attributes of an organization's custom schemas work like
+// standard ones, and that other organizations cannot use them.
 func TestCustomSchemas_behaveLikeStandardAttributes(t *testing.T) {
 	w := newTestEnvWithRecorder(t)
 	w.defineSchema(t, w.org, "User", badgeURN, badgeAttributes)
@@ -124,7 +126,7 @@ func TestCustomSchemas_behaveLikeStandardAttributes(t *testing.T) {
 		t.Error("the removal is lost")
 	}
 
-	// A PUT that does not know the schema takes its values away, but for what is immutable.
+	// A PUT that omits the extension removes its values, except for the immutable ones.
 	if _, err := w.replace(scim.Users, id, userJSON("anna"), scim.Conditions{}); err != nil {
 		t.Fatal(err)
 	}
@@ -145,7 +147,7 @@ func TestCustomSchemas_behaveLikeStandardAttributes(t *testing.T) {
 		}
 	}
 
-	// Another organization knows nothing of it.
+	// Another organization cannot use the schema.
 	other, token := w.createOrganization(t, directory.ProfileStrict)
 	actor, err := w.Authenticate(t.Context(), other, bearerCaller(token))
 	if err != nil {
@@ -155,7 +157,8 @@ func TestCustomSchemas_behaveLikeStandardAttributes(t *testing.T) {
 	wantError(t, err, 400, "invalidFilter")
 }
 
-// Discovery shows an organization's schemas to those who have a token of it.
+// TestCustomSchemas_requireTokenForDiscovery checks that the discovery endpoints only show an organization's schemas to
+// callers with one of its tokens.
 func TestCustomSchemas_requireTokenForDiscovery(t *testing.T) {
 	w := newTestEnv(t)
 	w.defineSchema(t, w.org, "User", badgeURN, badgeAttributes)
@@ -181,7 +184,7 @@ func TestCustomSchemas_requireTokenForDiscovery(t *testing.T) {
 	}
 }
 
-// laggingViewer is a node that applies late: what it knows by itself is old, what is confirmed is new.
+// laggingViewer simulates a node that is behind. Its local view is stale, but its confirmed views are current.
 type laggingViewer struct {
 	*fsmtest.Ledger
 	old *state.View
@@ -194,7 +197,7 @@ func (l *laggingViewer) View(ctx context.Context, f state.Freshness) (*state.Vie
 	return l.Ledger.View(ctx, f)
 }
 
-// A schema that was defined on another node a moment ago is known to every request that names it.
+// TestCustomSchemas_workOnLaggingNode checks that a request can use a schema that another node has just added.
 func TestCustomSchemas_workOnLaggingNode(t *testing.T) {
 	w := newTestEnv(t)
 	w.Engine.Viewer = &laggingViewer{w.ledger, w.ledger.FSM.View()}
@@ -219,7 +222,8 @@ func TestCustomSchemas_workOnLaggingNode(t *testing.T) {
 	}
 }
 
-// A schema that changes while a write is on its way makes the body be read again, by the new one.
+// TestCustomSchemas_reparseBodyAfterChange checks that if the schemas change during a write, the retry parses the body
+// with the new schemas.
 func TestCustomSchemas_reparseBodyAfterChange(t *testing.T) {
 	w := newTestEnv(t)
 	w.defineSchema(t, w.org, "User", badgeURN, badgeAttributes)
@@ -236,7 +240,8 @@ func TestCustomSchemas_reparseBodyAfterChange(t *testing.T) {
 	}
 }
 
-// The types of many organizations are used at the same time; none gets another's.
+// TestCustomSchemas_supportConcurrentOrganizations checks that each organization gets its own resource types when many
+// are used concurrently.
 func TestCustomSchemas_supportConcurrentOrganizations(t *testing.T) {
 	w := newTestEnv(t)
 	var wg sync.WaitGroup

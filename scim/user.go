@@ -11,7 +11,7 @@ import (
 	"domicile/scim/schema"
 )
 
-// userFields is what the ledger keeps of a user.
+// userFields converts a user resource to the fields that the ledger stores.
 func (t *resourceTypes) userFields(o schema.Object) (command.UserFields, error) {
 	document, err := t.encode(Users, o)
 	if err != nil {
@@ -30,7 +30,8 @@ func (t *resourceTypes) userFields(o schema.Object) (command.UserFields, error) 
 	}, nil
 }
 
-// displayName is what to call a person: the first that is there of what the identity provider says.
+// displayName returns the first non-empty value among displayName, name.formatted, the given and family names, and
+// userName.
 func displayName(o schema.Object) string {
 	full := strings.TrimSpace(schema.String(o, "name.givenName") + " " + schema.String(o, "name.familyName"))
 	for _, name := range []string{schema.String(o, "displayName"), schema.String(o, "name.formatted"), full} {
@@ -41,7 +42,7 @@ func displayName(o schema.Object) string {
 	return schema.String(o, "userName")
 }
 
-// foldedEmails are the folded e-mail addresses, each once, the primary one first.
+// foldedEmails returns the user's case-folded email addresses without duplicates, with the primary address first.
 func foldedEmails(o schema.Object) []string {
 	var folded []string
 	for _, address := range schema.Emails(o) {
@@ -52,13 +53,13 @@ func foldedEmails(o schema.Object) []string {
 	return folded
 }
 
-// parsedUser is what the body of a POST makes.
+// parsedUser is the parsed body of a request to create a user.
 type parsedUser struct {
-	types *resourceTypes // that it was read by
+	types *resourceTypes // the resource types that the body was parsed with
 	command.UserFields
 }
 
-// createUser needs no view but for what it refuses: the ledger decides whether the name is free.
+// createUser creates a user. It normally needs no confirmed view, because the ledger checks that the name is unique.
 func (r *request) createUser(ctx context.Context, id directory.ResourceID, q *Query) (Response, error) {
 	user, err := r.parseNewUser(ctx)
 	if err != nil {
@@ -67,7 +68,7 @@ func (r *request) createUser(ctx context.Context, id directory.ResourceID, q *Qu
 	return r.addUser(ctx, id, user, q)
 }
 
-// parseNewUser reads the body of a new user.
+// parseNewUser parses the body of a request to create a user. The user is active by default.
 func (r *request) parseNewUser(ctx context.Context) (parsedUser, error) {
 	t, o, err := r.parseUserBody(ctx)
 	if err != nil {
@@ -94,8 +95,9 @@ func (r *request) addUser(ctx context.Context, id directory.ResourceID, user par
 	return r.resourceResponse(&v, &created, user.types.compileSelection(q), statusCreated)
 }
 
-// parseUserBody reads by the schemas that this node knows. What names another one costs a confirmed view,
-// because it may have been defined on another node a moment ago, and what is not known is not kept.
+// parseUserBody parses the body with the schemas that this node knows. If the body uses an unknown schema, it tries
+// again with a confirmed view, because another node may have just added the schema, and unknown attributes would be
+// lost.
 func (r *request) parseUserBody(ctx context.Context) (*resourceTypes, schema.Object, error) {
 	t := r.Actor.types
 	if t == nil {
@@ -120,7 +122,7 @@ func (r *request) parseUserBody(ctx context.Context) (*resourceTypes, schema.Obj
 	return t, o, err
 }
 
-// usesUnknownSchema reports whether a body named a schema that is not known.
+// usesUnknownSchema reports whether the result of parsing a body shows that it uses an unknown schema.
 func usesUnknownSchema(quirks []schema.QuirkUse, err error) bool {
 	if schemaErr, ok := err.(*schema.Error); ok {
 		return schemaErr.Path == "schemas"
@@ -131,9 +133,9 @@ func usesUnknownSchema(quirks []schema.QuirkUse, err error) bool {
 	})
 }
 
-// resolveCreateConflict handles a create that the ledger takes for somebody who is there. An imported person becomes the identity provider's
-// user. If the dialect says so, an inactive user with the same externalId is the same person coming back, and is reactivated.
-// Anybody else is a conflict.
+// resolveCreateConflict handles a new user that conflicts with an existing one. If the existing user was imported, the
+// identity provider adopts it. If it is inactive and has the same externalId, it is treated as the same person
+// returning and is reactivated, provided that the dialect allows this. In all other cases the conflict is returned.
 func (r *request) resolveCreateConflict(ctx context.Context, fields command.UserFields, q *Query, conflictErr error) (Response, error) {
 	v, err := r.loadView(ctx, state.Confirmed())
 	if err != nil {
@@ -159,7 +161,8 @@ func (r *request) resolveCreateConflict(ctx context.Context, fields command.User
 	return r.resourceResponse(&v, &restored, v.types.compileSelection(q), statusCreated)
 }
 
-// putUser makes o the user's document, if it is not already. A status has no "absent": what o leaves out stays.
+// putUser replaces the user's document with o, unless they are equal. The active attribute cannot be unassigned, so it
+// keeps its value if o omits it.
 func (r *request) putUser(ctx context.Context, v *view, current record, o schema.Object, s selection) (Response, error) {
 	if _, ok := schema.Active(o); !ok {
 		o["active"] = current.user.Active

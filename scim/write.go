@@ -12,13 +12,13 @@ import (
 	"domicile/scim/schema"
 )
 
-// maxTries bounds how often a write is compiled again because another one came first.
+// maxTries is the maximum number of attempts for a write that conflicts with concurrent writes.
 const maxTries = 5
 
-// writerLocks let the writers of one resource on this node go one after another, once they got into each other's way.
+// writerLocks serializes writes to the same resource on this node after they have had a conflict.
 type writerLocks [256]sync.Mutex
 
-// lockFor returns the lock of a resource: FNV-1a over its id, which we chose, spreads well enough.
+// lockFor returns the lock for a resource. FNV-1a distributes well enough because we generate the IDs.
 func (w *writerLocks) lockFor(id string) *sync.Mutex {
 	hash := uint32(2166136261)
 	for i := range len(id) {
@@ -27,21 +27,22 @@ func (w *writerLocks) lockFor(id string) *sync.Mutex {
 	return &w[hash%uint32(len(w))]
 }
 
-// mutation is a write of one resource that is there. It may be tried several times.
+// mutation is a write to an existing resource. It may be attempted several times.
 type mutation struct {
-	// parse checks the body by the organization's schemas, before the resource is looked up; nil where there is none. It is
-	// done again only when the schemas changed.
+	// parse validates the body against the organization's schemas before the resource is looked up. It is nil if the
+	// request has no body, and is only called again if the schemas have changed.
 	parse func(t *resourceTypes) error
-	// try compiles and proposes the write on a confirmed view of the resource. It answers, or fails; KindStale asks for
-	// another try.
+	// try compiles and proposes the write, given a confirmed view of the resource. An error of KindStale causes a
+	// retry.
 	try func(v *view, current record) (Response, error)
 
-	parsedWith *resourceTypes // that the body was read by
+	parsedWith *resourceTypes // the resource types that the body was last parsed with
 }
 
-// mutate runs a write of one resource: find it as it is now, check If-Match, compile, propose; when another write came in
-// between, again on a fresh view (invariant 5). The first try takes no lock, so that lone writers never wait; later
-// ones queue up on this node, so that they compete only with other nodes.
+// mutate writes to an existing resource. It looks up the resource, checks If-Match, and then compiles and proposes the
+// write. After a conflict with another write, it retries on a fresh view (invariant 5). The first attempt takes no
+// lock, so that uncontended writes never wait. Retries are serialized on this node, so that they only compete with
+// other nodes.
 func (r *request) mutate(ctx context.Context, id string, c Conditions, m mutation) (Response, error) {
 	r.id = id
 	for tries := 1; ; tries++ {
@@ -83,7 +84,7 @@ func (r *request) tryMutation(ctx context.Context, c Conditions, m *mutation) (R
 	return m.try(&v, current)
 }
 
-// translateNotFound words the ledger's "not found" as this service does.
+// translateNotFound replaces the ledger's "not found" error with the SCIM one.
 func translateNotFound(err error, kind Kind, id string) error {
 	if directory.KindOf(err) == directory.KindNotFound {
 		return notFound(kind, id)
@@ -91,8 +92,8 @@ func translateNotFound(err error, kind Kind, id string) error {
 	return err
 }
 
-// Delete answers DELETE on one resource (RFC 7644 §3.6). What becomes of a deleted user is the organization's policy; to
-// its identity provider it is gone.
+// Delete handles DELETE on a single resource (RFC 7644 §3.6). The organization's policy determines what happens to a
+// deleted user, but the identity provider can no longer see it in any case.
 func (e *Engine) Delete(ctx context.Context, a Actor, kind Kind, id string, c Conditions) (resp Response, err error) {
 	r := e.newRequest(a, directory.SyncDelete, opDelete, kind)
 	defer r.finish(&resp, &err)
@@ -114,7 +115,7 @@ func (r *request) delete(ctx context.Context, id string, c Conditions) (Response
 	}})
 }
 
-// Create answers POST on a resource endpoint (RFC 7644 §3.3).
+// Create handles POST on a resource endpoint (RFC 7644 §3.3).
 func (e *Engine) Create(ctx context.Context, a Actor, kind Kind, body []byte, q Query) (resp Response, err error) {
 	r := e.newRequest(a, directory.SyncPost, opCreate, kind)
 	defer r.finish(&resp, &err)
@@ -129,7 +130,7 @@ func (r *request) create(ctx context.Context, id directory.ResourceID, q *Query)
 	return r.createUser(ctx, id, q)
 }
 
-// Replace answers PUT on one resource (RFC 7644 §3.5.1). It never creates.
+// Replace handles PUT on a single resource (RFC 7644 §3.5.1). It never creates a resource.
 func (e *Engine) Replace(ctx context.Context, a Actor, kind Kind, id string, body []byte, q Query, c Conditions) (resp Response, err error) {
 	r := e.newRequest(a, directory.SyncPut, opReplace, kind)
 	defer r.finish(&resp, &err)
@@ -161,8 +162,9 @@ func (r *request) replace(ctx context.Context, id string, q *Query, c Conditions
 	})
 }
 
-// preserveOmitted puts into the document of a PUT what leaving it out does not take away: what is immutable, the labels of a list for
-// which a lone text stands, and externalId where the dialect keeps it.
+// preserveOmitted copies the values that a PUT cannot remove by omission from the current resource to o. These are
+// immutable attributes, the labels of a multi-valued attribute that was sent as a plain string, and externalId if the
+// dialect preserves it.
 func (r *request) preserveOmitted(rt *schema.ResourceType, current record, o schema.Object) error {
 	externalID := current.externalID()
 	if _, ok := o["externalId"]; !ok && externalID != "" && r.tolerate(schema.KeepExternalID, "externalId") {
@@ -170,7 +172,7 @@ func (r *request) preserveOmitted(rt *schema.ResourceType, current record, o sch
 	}
 	hasPlainString := slices.ContainsFunc(r.quirks, func(c schema.QuirkUse) bool { return c.Quirk == schema.TextForObject })
 	if r.sharedState.types.isStandard(rt) && !hasPlainString {
-		return nil // nothing is immutable there
+		return nil // the standard schemas have no immutable attributes to preserve
 	}
 	before, err := current.decode(rt)
 	if err != nil {
@@ -185,7 +187,8 @@ func (r *request) preserveOmitted(rt *schema.ResourceType, current record, o sch
 	return schema.CheckImmutable(rt, before, o)
 }
 
-// explainConflict words a uniqueness conflict. Who holds the value is said only where this service may know of the holder.
+// explainConflict adds a helpful detail to a uniqueness conflict on attribute, and returns other errors unchanged. If
+// the resource that has the value is not visible through SCIM, the detail does not identify it.
 func explainConflict(o *state.Organization, kind Kind, attribute, value string, err error) error {
 	ledgerErr, ok := errors.AsType[*directory.Error](err)
 	if !ok || ledgerErr.Kind != directory.KindConflict || ledgerErr.Field != attribute {
@@ -202,7 +205,8 @@ func explainConflict(o *state.Organization, kind Kind, attribute, value string, 
 	return directory.Errorf(directory.KindConflict, attribute, "%s %s %s", attribute, schema.Quote(value), detail)
 }
 
-// findByUniqueName finds who has a unique name, hidden or not.
+// findByUniqueName returns the user with the given userName or the group with the given displayName, even if it is not
+// visible.
 func findByUniqueName(o *state.Organization, kind Kind, value string) (record, bool) {
 	if kind == Users {
 		if u, ok := o.UserByName(directory.Fold(value)); ok {

@@ -32,7 +32,7 @@ func (w *testEnv) replace(kind scim.Kind, id, body string, c scim.Conditions) (s
 	return w.Replace(context.Background(), w.actor, kind, id, []byte(body), scim.Query{}, c)
 }
 
-// injectConcurrentWrite runs a change once, between the engine's view and its command.
+// injectConcurrentWrite runs change once, after the engine has loaded its view and before its next command is applied.
 func (w *testEnv) injectConcurrentWrite(change func()) {
 	w.ledger.BeforeApply(func(command.Command) error {
 		w.ledger.BeforeApply(nil)
@@ -41,7 +41,8 @@ func (w *testEnv) injectConcurrentWrite(change func()) {
 	})
 }
 
-// Writes are compiled again on a fresh view when another write comes first, and both survive.
+// TestWrite_retriesAfterConflict checks that a write is retried on a fresh view after a concurrent write, and that
+// neither write is lost.
 func TestWrite_retriesAfterConflict(t *testing.T) {
 	w := newTestEnv(t)
 	id := w.create(t, scim.Users, userJSON("u"))
@@ -75,7 +76,8 @@ func TestWrite_retriesAfterConflict(t *testing.T) {
 	}
 }
 
-// A change of members by id is one command without an expected version, so nobody gets into anybody's way.
+// TestMembers_changesByIDDoNotConflict checks that changing members by ID takes one command without an expected
+// version, so that concurrent changes do not conflict.
 func TestMembers_changesByIDDoNotConflict(t *testing.T) {
 	w := newTestEnv(t)
 	a, b := w.create(t, scim.Users, userJSON("a")), w.create(t, scim.Users, userJSON("b"))
@@ -83,7 +85,7 @@ func TestMembers_changesByIDDoNotConflict(t *testing.T) {
 	w.injectConcurrentWrite(func() { w.patch(t, scim.Groups, g, `{"op":"add","path":"members","value":[{"value":"`+b+`"}]}`) })
 	before := w.ledger.FSM.View().Seq()
 	r := w.patch(t, scim.Groups, g, `{"op":"Add","path":"members","value":[{"value":"`+a+`"}]}`)
-	if n := w.ledger.FSM.View().Seq() - before; n != 2 { // the other one and ours
+	if n := w.ledger.FSM.View().Seq() - before; n != 2 { // the concurrent write and this one
 		t.Errorf("%d commands for two changes", n)
 	}
 	if page := decodeBody(t, r); len(page.Members) != 2 || r.Status != 200 {
@@ -115,7 +117,8 @@ func TestMembers_changesByIDDoNotConflict(t *testing.T) {
 	wantError(t, err, 400, "invalidValue")
 }
 
-// 64 clients add and remove members of one group, one by one, at the same time; nobody's change is lost.
+// TestMembers_concurrent checks that no change is lost when 64 clients concurrently add and remove individual members
+// of one group.
 func TestMembers_concurrent(t *testing.T) {
 	w := newTestEnv(t)
 	const clients, each = 64, 6
@@ -142,7 +145,7 @@ func TestMembers_concurrent(t *testing.T) {
 					}
 				}
 			}
-			// A rename in between needs the version and must get through as well.
+			// A concurrent rename expects a version. It must either succeed or fail with a retryable error.
 			if _, err := w.tryPatch(scim.Groups, g, fmt.Sprintf(`{"op":"replace","path":"displayName","value":"g%d"}`, i), scim.Conditions{}); err != nil && scim.ToError(err).Status != 503 {
 				t.Error(err)
 			}
@@ -175,14 +178,15 @@ func TestWrite_rejectsDuplicateNamesAndUnknownIDs(t *testing.T) {
 	_, err = w.Create(t.Context(), w.actor, scim.Groups, []byte(groupJSON("TEAM")), scim.Query{})
 	wantError(t, err, 409, "uniqueness")
 	_, err = w.tryPatch(scim.Users, "nobody", `{"op":"replace","path":"active","value":"maybe"}`, scim.Conditions{})
-	wantError(t, err, 400, "invalidValue") // before 404
+	wantError(t, err, 400, "invalidValue") // the body is validated before the lookup
 	_, err = w.tryPatch(scim.Users, "nobody", `{"op":"replace","path":"active","value":true}`, scim.Conditions{})
 	wantError(t, err, 404, "")
 	_, err = w.replace(scim.Groups, a, groupJSON("x"), scim.Conditions{})
-	wantError(t, err, 404, "") // a user's id is no group's
+	wantError(t, err, 404, "") // a user ID does not identify a group
 }
 
-// An inactive user whose IdP lost its link comes back under the same id; anybody else's name is taken.
+// TestCreateUser_reactivatesInactiveUser checks that creating a user with the userName and externalId of an inactive
+// user reactivates that user under the same ID. Any other use of the name is a conflict.
 func TestCreateUser_reactivatesInactiveUser(t *testing.T) {
 	w := newTestEnv(t)
 	body := func(external string, active bool) string {
@@ -206,7 +210,8 @@ func TestCreateUser_reactivatesInactiveUser(t *testing.T) {
 	}
 }
 
-// What a body leaves out: status always stays, externalId stays unless the dialect is strict.
+// TestReplaceUser_keepsOmittedActiveAndExternalID checks that a PUT keeps active if the body omits it, and also keeps
+// externalId unless the dialect is strict.
 func TestReplaceUser_keepsOmittedActiveAndExternalID(t *testing.T) {
 	w := newTestEnv(t)
 	id := w.create(t, scim.Users, fmt.Sprintf(`{"schemas":[%q],"userName":"u","externalId":"e","active":false,"title":"T"}`, userURN))
@@ -232,7 +237,8 @@ func TestReplaceUser_keepsOmittedActiveAndExternalID(t *testing.T) {
 	}
 }
 
-// The answers to a PATCH: small groups in full, large ones without a body, and as the client prefers.
+// TestPatch_responseDependsOnSizeAndPrefer checks that a PATCH returns small groups in full and large groups without a
+// body, unless the client prefers otherwise.
 func TestPatch_responseDependsOnSizeAndPrefer(t *testing.T) {
 	w := newTestEnv(t)
 	var users []string
@@ -266,7 +272,7 @@ func TestPatch_responseDependsOnSizeAndPrefer(t *testing.T) {
 	}
 }
 
-// A group of fifty thousand: created, replaced by another set, and reached by single changes.
+// TestGroup_supportsManyMembers creates a group with 50,000 members, replaces its members, and adds a single one.
 func TestGroup_supportsManyMembers(t *testing.T) {
 	w := newTestEnv(t)
 	const size = 50_000
@@ -292,7 +298,7 @@ func TestGroup_supportsManyMembers(t *testing.T) {
 		t.Errorf("%d members", n)
 	}
 
-	// A question that would look at more members than is bearable is refused, and says what would help.
+	// A query that would examine too many members is rejected, and the error names the indexed attributes.
 	list := make([]directory.ResourceID, 24_000)
 	for i := range list {
 		list[i] = directory.ResourceID(users[i])

@@ -10,10 +10,11 @@ import (
 	"domicile/internal/message"
 )
 
-// maxHost is how long a domain may be as it was typed, in bytes: its ASCII form has 253 at most.
+// maxHost is the maximum length of a domain as entered, in bytes. Its ASCII form is limited to 253 bytes.
 const maxHost = 1000
 
-// ParseDomain parses a domain name, also from a web address, an e-mail address or the part after its @, and from its Unicode form.
+// ParseDomain parses a domain name and returns its ASCII form. It also accepts a URL, an email address, a domain with a
+// leading @, and a domain in Unicode.
 func ParseDomain(text string) (string, error) {
 	input := strings.Trim(trimInput(text), quoteMarks+"<>()[],;")
 	name := input
@@ -36,8 +37,8 @@ func ParseDomain(text string) (string, error) {
 	return "", message.Errorf("%q is not a domain name: write it like acme.example", truncate(input))
 }
 
-// toASCII returns the ASCII form of an internationalized domain (IDNA), such as bücher.example. Full-width letters become plain ones; other
-// look-alikes of ASCII are refused.
+// toASCII returns the ASCII form (IDNA) of an internationalized domain, such as bücher.example. Full-width letters are
+// converted to ASCII, and other characters that only look like ASCII are rejected.
 func toASCII(name string) (string, bool) {
 	if len(name) > maxHost {
 		return "", false
@@ -56,8 +57,8 @@ func toASCII(name string) (string, bool) {
 	return encoded, true
 }
 
-// ParseEmail parses an e-mail address: people paste "Name <a@b>" and mailto links, keep a full stop from the end of a sentence, type a full-width
-// @, and write the domain in Unicode.
+// ParseEmail parses an email address. It also accepts "Name <a@b>", mailto links, a trailing period, a full-width @,
+// and a domain in Unicode.
 func ParseEmail(text string) (string, error) {
 	input := trimInput(text)
 	if input == "" {
@@ -81,10 +82,10 @@ func ParseEmail(text string) (string, error) {
 	return "", message.Errorf("%q is not an e-mail address: write it like kim@acme.example", truncate(input))
 }
 
-// splitAddresses splits a text into e-mail addresses. Each may have a name, which may contain commas.
+// splitAddresses splits a list of email addresses. Each address may have a display name, which may contain commas.
 func splitAddresses(text string) []string {
 	var all []string
-	pending := "" // a name whose address comes after the comma
+	pending := "" // start of a display name that continues after a comma
 	for _, part := range strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune(",;，；、\n\r\t", r) }) {
 		switch {
 		case strings.Contains(part, "<"):
@@ -99,7 +100,8 @@ func splitAddresses(text string) []string {
 	return append(all, pending)
 }
 
-// splitOnSpaces splits addresses that are separated only by spaces. A single @ may have spaces around it.
+// splitOnSpaces splits email addresses that are separated only by spaces. It does not split a single address that has
+// spaces around its @.
 func splitOnSpaces(text string) []string {
 	fields := strings.FieldsFunc(text, IsBlank)
 	for _, field := range fields {
@@ -110,7 +112,8 @@ func splitOnSpaces(text string) []string {
 	return fields
 }
 
-// ParseURL reads a web address that is called, not compared: its scheme may have capital letters, and one without a scheme is an https address.
+// ParseURL parses a URL that is used for requests rather than compared. It converts the scheme to lower case, and
+// assumes https if there is no scheme.
 func ParseURL(text string) (string, error) {
 	address, err := ParseURI(text)
 	if address == "" || err != nil {
@@ -126,7 +129,8 @@ func ParseURL(text string) (string, error) {
 	return "https://" + address, nil
 }
 
-// ParseURI reads a web address that is compared exactly, such as an issuer or a redirect URI. It removes only the surrounding spaces and quotes.
+// ParseURI parses a URL that is compared exactly, such as an issuer or a redirect URI. It removes only the surrounding
+// spaces, quotes and angle brackets.
 func ParseURI(text string) (string, error) {
 	address := trimInput(text)
 	if inner, found := strings.CutPrefix(address, "<"); found {
@@ -144,10 +148,10 @@ func ParseURI(text string) (string, error) {
 	return address, nil
 }
 
-// ParseContact reads a web or e-mail address for support, and returns it as a link target.
+// ParseContact parses a support URL or email address, and returns it as a link target.
 func ParseContact(text string) (string, error) {
 	input := trimInput(text)
-	if strings.HasPrefix(input, "mailto:") && !strings.ContainsFunc(input, IsBlank) { // may have a subject
+	if strings.HasPrefix(input, "mailto:") && !strings.ContainsFunc(input, IsBlank) { // keep the link as is, since it may include a subject
 		return input, nil
 	}
 	if !strings.Contains(input, "@") || strings.Contains(input, "/") {

@@ -9,7 +9,7 @@ import (
 	"domicile/internal/message"
 )
 
-// colorNames are the basic ones of CSS.
+// colorNames maps the basic CSS color names to their hex values.
 var colorNames = map[string]string{
 	"aqua": "0ff", "black": "000", "blue": "00f", "fuchsia": "f0f", "gray": "808080", "green": "008000", "grey": "808080", "lime": "0f0",
 	"maroon": "800000", "navy": "000080", "olive": "808000", "orange": "ffa500", "purple": "800080", "red": "f00", "silver": "c0c0c0",
@@ -21,7 +21,8 @@ var (
 	rgbColor = regexp.MustCompile(`^(?:rgba?)?[ (]*(\d{1,3})[ ,/]+(\d{1,3})[ ,/]+(\d{1,3})(?:[ ,/]+(?:1|1\.0+|100%))?[ )]*$`)
 )
 
-// ParseColor reads an opaque colour as style guides and design tools write it, and returns it like "#1f6153".
+// ParseColor parses an opaque color in the notations that style guides and design tools use, and returns it in the form
+// "#1f6153".
 func ParseColor(text string) (string, error) {
 	input, _ := ParseName(text)
 	if input = strings.TrimRight(lowerASCII(input), ";, "); input == "" {

@@ -8,7 +8,7 @@ import (
 	"domicile/text/texttest"
 )
 
-// The result goes into style sheets, so it is six digits and nothing else.
+// Colors are inserted into style sheets, so the result must be empty or "#" followed by exactly six hex digits.
 func FuzzColor(f *testing.F) {
 	for given := range texttest.Spellings["color"] {
 		f.Add(given)

@@ -10,42 +10,44 @@ import (
 	"domicile/internal/message"
 )
 
-// Kind is a kind of text input.
+// Kind describes how to parse one kind of text input.
 type Kind struct {
 	parse func(string) (string, error)
-	split func(string) []string // splits a text that may be a list; nil: it never is
+	split func(string) []string // splits a list into items; nil if lists are not allowed
 }
 
-// kinds has every kind by its name in tags. Each reader accepts empty input: the field decides whether a value is required.
+// kinds maps the names that are used in struct tags to their kinds. Every parser accepts empty input, because the field
+// determines whether a value is required.
 var kinds = map[string]Kind{
 	"domain": {ParseDomain, splitWords},
 	"email":  {ParseEmail, splitAddresses},
-	"url":    {ParseURL, nil},         // a web address that is called
-	"uri":    {ParseURI, nil},         // one that is compared exactly
-	"name":   {ParseName, nil},        // of a resource, also in searches
-	"word":   {ParseWord, splitWords}, // an id, a type, a scope: no spaces
-	"slug":   {ParseSlug, nil},        // a word of ours that has no capital letters
-	"since":  {ParseSince, nil},       // when a period begins, and when it ends: both as RFC 3339 has it
+	"url":    {ParseURL, nil},         // a URL that is used for requests
+	"uri":    {ParseURI, nil},         // a URL that is compared exactly
+	"name":   {ParseName, nil},        // a resource name, or a search for one
+	"word":   {ParseWord, splitWords}, // an ID, type or scope, without spaces
+	"slug":   {ParseSlug, nil},        // a lowercase identifier
+	"since":  {ParseSince, nil},       // start or end of a period, normalized to RFC 3339
 	"until":  {ParseUntil, nil},
 	"phone":  {ParsePhone, nil},
-	"prose":  {ParseProse, nil}, // for people to read, in one line or several
-	"exact":  {parseExact, nil}, // for programs: never changed
+	"prose":  {ParseProse, nil}, // free text of one or more lines
+	"exact":  {parseExact, nil}, // machine-readable input that is never changed
 
 	"color":      {ParseColor, nil},
-	"contact":    {ParseContact, nil},    // a web or e-mail address to link to
-	"credential": {ParseCredential, nil}, // what a provider issued: a client id, a client secret
+	"contact":    {ParseContact, nil},    // a URL or email address to link to
+	"credential": {ParseCredential, nil}, // a client ID or secret from an identity provider
 }
 
-// KindOf returns the kind of a name.
+// KindOf returns the kind with the given name, and reports whether it exists.
 func KindOf(name string) (Kind, bool) {
 	kind, ok := kinds[name]
 	return kind, ok
 }
 
-// AllowsList reports whether one text may hold several of the kind, separated by commas, semicolons, spaces or lines.
+// AllowsList reports whether one input may contain several values, separated by commas, semicolons, spaces or line
+// breaks.
 func (k Kind) AllowsList() bool { return k.split != nil }
 
-// Parse reads a text that holds one of the kind.
+// Parse parses input that must contain a single value.
 func (k Kind) Parse(text string) (string, error) {
 	if k.split != nil {
 		all, err := k.ParseList(text)
@@ -59,7 +61,8 @@ func (k Kind) Parse(text string) (string, error) {
 	return k.parse(text)
 }
 
-// ParseList reads a text that may hold several of the kind. An empty one is one empty text, so that it is not taken for an empty list.
+// ParseList parses input that may contain several values. Empty input results in a single empty string, so that it is
+// not mistaken for an empty list.
 func (k Kind) ParseList(text string) ([]string, error) {
 	if k.split == nil {
 		one, err := k.parse(text)
@@ -83,23 +86,23 @@ func (k Kind) ParseList(text string) ([]string, error) {
 
 func parseExact(text string) (string, error) { return text, nil }
 
-// splitWords are the parts of a text between commas, semicolons and spaces.
+// splitWords splits text at commas, semicolons and spaces.
 func splitWords(text string) []string {
 	return strings.FieldsFunc(text, func(r rune) bool { return IsBlank(r) || strings.ContainsRune(",;，；、", r) })
 }
 
-// IsBlank reports whether a character is invisible: a space of any kind, or a zero-width mark.
+// IsBlank reports whether r is invisible, that is, any kind of space or a zero-width format character.
 func IsBlank(r rune) bool { return unicode.IsSpace(r) || unicode.Is(unicode.Cf, r) }
 
-// quotes open and close a text, as keyboards and word processors of several countries have them.
+// quotes lists the pairs of quotation marks that keyboards and word processors produce in various locales.
 var quotes = [...]struct{ open, close string }{
 	{`"`, `"`}, {`'`, `'`}, {"`", "`"}, {"“", "”"}, {"„", "“"}, {"„", "”"}, {"”", "”"}, {"‘", "’"}, {"‚", "‘"}, {"’", "’"}, {"«", "»"}, {"»", "«"}, {"‹", "›"}, {"「", "」"},
 }
 
-// quoteMarks are all of them.
+// quoteMarks contains every character in quotes.
 const quoteMarks = "\"'`“”„‘’‚«»‹›「」"
 
-// trimInput trims invisible characters, and quotes that enclose the whole text.
+// trimInput removes leading and trailing invisible characters, and any quotes that enclose the whole text.
 func trimInput(text string) string {
 	for {
 		text = strings.TrimFunc(text, IsBlank)
@@ -111,7 +114,8 @@ func trimInput(text string) string {
 	}
 }
 
-// unquote removes one pair of quotes. If the same marks also occur inside, they are part of the text: "a" and "b".
+// unquote removes one pair of enclosing quotes. It keeps them if the same marks also occur inside the text, as in `"a"
+// and "b"`.
 func unquote(text string) string {
 	for _, q := range quotes {
 		inner, opened := strings.CutPrefix(text, q.open)
@@ -125,7 +129,8 @@ func unquote(text string) string {
 	return text
 }
 
-// ParseChoice reads one of a set of keywords. It ignores letter case, and treats hyphens, underscores and spaces alike.
+// ParseChoice returns the allowed keyword that text matches. It ignores case, and treats hyphens, underscores and
+// spaces as equal.
 func ParseChoice(text string, allowed []string) (string, error) {
 	if slices.Contains(allowed, text) {
 		return text, nil
@@ -142,7 +147,7 @@ func ParseChoice(text string, allowed []string) (string, error) {
 	return "", fmt.Errorf("must be one of %s", strings.Join(allowed, ", "))
 }
 
-// ParseChoices reads a list of keywords from a set.
+// ParseChoices parses a list of keywords, each of which must be in allowed.
 func ParseChoices(text string, allowed []string) ([]string, error) {
 	if one, err := ParseChoice(text, allowed); err == nil {
 		return []string{one}, nil
@@ -161,5 +166,5 @@ func ParseChoices(text string, allowed []string) ([]string, error) {
 	return all, nil
 }
 
-// truncate truncates a text for quoting in an error.
+// truncate shortens text so that it can be quoted in an error message.
 func truncate(text string) string { return directory.Truncate(text, 100) }

@@ -9,21 +9,21 @@ import (
 	"domicile/internal/message"
 )
 
-// ParseName reads a name. It trims spaces and quotes, and replaces look-alike spaces, such as the no-break spaces of web pages and word
-// processors, with plain ones.
+// ParseName normalizes a name. It trims spaces and quotes, and replaces special spaces, such as the no-break spaces
+// from web pages and word processors, with ordinary ones.
 func ParseName(text string) (string, error) {
 	return strings.Map(func(r rune) rune {
 		switch {
 		case unicode.Is(unicode.Zs, r):
 			return ' '
-		case r == '\u200b' || r == '\u2060' || r == '\ufeff' || r == '\u00ad': // without width, and no part of any script
+		case r == '\u200b' || r == '\u2060' || r == '\ufeff' || r == '\u00ad': // zero-width characters that no writing system needs
 			return -1
 		}
 		return r
 	}, trimInput(text)), nil
 }
 
-// ParseWord reads a text that has no spaces.
+// ParseWord parses a value that must not contain spaces.
 func ParseWord(text string) (string, error) {
 	word := strings.TrimRight(trimInput(text), ",;")
 	if strings.ContainsFunc(word, IsBlank) {
@@ -32,13 +32,14 @@ func ParseWord(text string) (string, error) {
 	return word, nil
 }
 
-// ParseSlug reads a short name of ours, which has no capital letters.
+// ParseSlug parses a slug and converts it to lower case.
 func ParseSlug(text string) (string, error) {
 	word, err := ParseWord(text)
 	return lowerASCII(word), err
 }
 
-// lowerASCII leaves non-ASCII letters alone: look-alikes are refused, not corrected.
+// lowerASCII converts only ASCII letters to lower case, so that look-alike characters are rejected later instead of
+// being converted to ASCII.
 func lowerASCII(text string) string {
 	return strings.Map(func(r rune) rune {
 		if r >= 'A' && r <= 'Z' {
@@ -48,16 +49,17 @@ func lowerASCII(text string) string {
 	}, text)
 }
 
-// ParseProse reads free text: it normalizes line endings and trims surrounding space.
+// ParseProse normalizes the line endings of free text, and trims surrounding white space.
 func ParseProse(text string) (string, error) {
 	return strings.TrimSpace(strings.ReplaceAll(text, "\r\n", "\n")), nil
 }
 
-// credentialChars are the characters of the ids and secrets that providers make.
+// credentialChars contains the characters that identity providers use in client IDs and secrets.
 const credentialChars = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-._~+/="
 
-// ParseCredential reads a client id or secret that was copied from the provider. It removes surrounding quotes if the rest is only letters, digits
-// and -._~+/=, as providers generate them: the quotes can then only come from copying. Otherwise they may be part of the value, and stay.
+// ParseCredential parses a client ID or secret that was copied from an identity provider. It removes enclosing quotes
+// if the rest contains only letters, digits and -._~+/=, because the quotes must then have been added while copying.
+// Otherwise it keeps the quotes, which may be part of the value.
 func ParseCredential(text string) (string, error) {
 	value := strings.TrimFunc(text, IsBlank)
 	if inner := unquote(value); inner != "" && strings.Trim(inner, credentialChars) == "" {
@@ -66,7 +68,7 @@ func ParseCredential(text string) (string, error) {
 	return value, nil
 }
 
-// ParsePhone reads a telephone number. The error never repeats it.
+// ParsePhone parses a phone number. Its errors never include the number.
 func ParsePhone(text string) (string, error) {
 	input := trimInput(text)
 	if input == "" {
@@ -79,7 +81,8 @@ func ParsePhone(text string) (string, error) {
 	return number, err
 }
 
-// ParsePatterns reads names of groups, in which * stands for any text, with commas, semicolons or lines between them.
+// ParsePatterns parses a list of group name patterns, in which * matches any text. Patterns are separated by commas,
+// semicolons or line breaks.
 func ParsePatterns(text string) ([]string, error) {
 	var all []string
 	for _, part := range strings.FieldsFunc(trimInput(text), func(r rune) bool { return strings.ContainsRune(",;，；、\n\r", r) }) {
@@ -97,7 +100,7 @@ func ParsePatterns(text string) ([]string, error) {
 	return all, nil
 }
 
-// suggestPattern guesses the intended filter from an expression in another pattern syntax.
+// suggestPattern guesses the intended pattern from a regular expression or a SQL LIKE pattern.
 func suggestPattern(expression string) string {
 	return strings.NewReplacer(".*", "*", "%", "*", "^", "", "$", "", `\`, "").Replace(expression)
 }

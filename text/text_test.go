@@ -24,10 +24,10 @@ func parseAs(t *testing.T, kind, given string) string {
 	return strings.Join(all, " | ")
 }
 
-// TestKinds_normalizeOrRejectInput: typed, pasted and scripted input is normalized, or refused.
+// Typed, pasted and scripted input is either normalized or rejected.
 func TestKinds_normalizeOrRejectInput(t *testing.T) {
 	for kind, spellings := range texttest.Spellings {
-		if len(spellings) < 30 && kind != "prose" && kind != "exact" { // which have next to nothing to mend
+		if len(spellings) < 30 && kind != "prose" && kind != "exact" { // these two kinds do almost no normalization
 			t.Errorf("%s has %d spellings only", kind, len(spellings))
 		}
 		for given, want := range spellings {
@@ -123,7 +123,7 @@ func TestParseChoices(t *testing.T) {
 	}
 }
 
-// FuzzKinds: each reader takes what it returned, unchanged, and a text of ten times the usual length is read soon.
+// FuzzKinds checks that every parser is idempotent, and that it stays fast when the input is repeated ten times.
 func FuzzKinds(f *testing.F) {
 	for kind, spellings := range texttest.Spellings {
 		for given := range spellings {

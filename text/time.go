@@ -9,8 +9,8 @@ import (
 	"domicile/internal/message"
 )
 
-// units are further names of duration units, each as a multiple of a unit that the standard library knows. A day has 24 hours and a week 7
-// days.
+// units defines additional duration units as multiples of units that time.ParseDuration accepts. A day is 24 hours, and
+// a week is 7 days.
 var units = map[string]struct {
 	factor time.Duration
 	unit   string
@@ -22,14 +22,14 @@ var units = map[string]struct {
 	"w": {7 * 24, "h"}, "week": {7 * 24, "h"}, "weeks": {7 * 24, "h"},
 }
 
-// durationPart matches a number and its unit at the beginning of a text, and the separator after them.
+// durationPart matches a leading number with its unit, and the separator that follows.
 var durationPart = regexp.MustCompile(`^(\d+\.?\d*|\.\d+) ?([A-Za-zµμ]+)(?:,? (?:and )?)?`)
 
-// maxDurationLen is how long a duration may be written, in bytes.
+// maxDurationLen is the maximum length of a duration string, in bytes.
 const maxDurationLen = 100
 
-// ParseDuration reads a duration: 90m, 1w12h, 30 days, 1 day and 12 hours. One without a unit, or in months or years, is ambiguous and
-// refused.
+// ParseDuration parses a duration such as "90m", "1w12h", "30 days" or "1 day and 12 hours". It rejects months, years
+// and numbers without a unit, because they are ambiguous.
 func ParseDuration(text string) (time.Duration, error) {
 	input, _ := ParseName(text)
 	if d, err := time.ParseDuration(input); err == nil {
@@ -46,7 +46,7 @@ func ParseDuration(text string) (time.Duration, error) {
 			return 0, errInvalid
 		}
 		unit, factor := part[2], time.Duration(1)
-		if unit != "M" { // which may be months
+		if unit != "M" { // "M" could mean months, so it is not treated as minutes
 			unit = strings.ToLower(unit)
 		}
 		if known, ok := units[unit]; ok {
@@ -61,13 +61,14 @@ func ParseDuration(text string) (time.Duration, error) {
 	return sum, nil
 }
 
-// moments are the accepted formats of times, and days those of dates. Formats in which month and day are ambiguous are left out.
+// timeLayouts and dateLayouts are the accepted formats for times and dates. Formats in which the month and day could be
+// confused are omitted.
 var (
 	timeLayouts = []string{"2006-01-02T15:04", "2006-01-02T15:04:05", "2006-01-02 15:04", "2006-01-02 15:04:05", "2006-01-02 15:04:05Z07:00", "2006-01-02 15:04Z07:00", "2006-01-02T15:04Z07:00", "2006-01-02 15:04 UTC"}
 	dateLayouts = []string{"2006-1-2", "2006/1/2", "2.1.2006", "2 Jan 2006", "2 January 2006", "Jan 2, 2006", "January 2, 2006", "20060102"}
 )
 
-// ParseDate reads a day, and returns when it begins in UTC.
+// ParseDate parses a date and returns the start of that day in UTC.
 func ParseDate(text string) (time.Time, error) {
 	input, _ := ParseName(text)
 	for _, layout := range dateLayouts {
@@ -78,13 +79,14 @@ func ParseDate(text string) (time.Time, error) {
 	return time.Time{}, message.Errorf("%q is no day; write it like 2030-01-31", truncate(input))
 }
 
-// ParseTime reads a time; one without a zone is in UTC. A day means its end: "until 31 January" includes that day.
+// ParseTime parses a time, which is in UTC unless it has a zone. A date means the end of that day, so "until January
+// 31" includes January 31.
 func ParseTime(text string) (time.Time, error) { return parseTimeOrDate(text, 1) }
 
-// ParseSince reads when a period begins: at a time, or with a day.
+// ParseSince parses the start of a period and returns it in RFC 3339 format. A date means the start of that day.
 func ParseSince(text string) (string, error) { return parsePeriodBound(text, 0) }
 
-// ParseUntil reads when a period ends: at a time, or with a day.
+// ParseUntil parses the end of a period and returns it in RFC 3339 format. A date means the end of that day.
 func ParseUntil(text string) (string, error) { return parsePeriodBound(text, 1) }
 
 func parsePeriodBound(text string, offsetDays int) (string, error) {
@@ -98,7 +100,7 @@ func parsePeriodBound(text string, offsetDays int) (string, error) {
 	return at.UTC().Format(time.RFC3339Nano), nil
 }
 
-// parseTimeOrDate reads a time. A day means its beginning, plus the given number of days.
+// parseTimeOrDate parses a time or a date. For a date, it returns the start of that day plus offsetDays days.
 func parseTimeOrDate(text string, offsetDays int) (time.Time, error) {
 	input, _ := ParseName(text)
 	if at, err := time.Parse(time.RFC3339, input); err == nil {

@@ -17,7 +17,8 @@ import (
 	"domicile/internal/api"
 )
 
-// The organization of the benchmarks: everybody is in ten groups, and in manual mode 500 groups lead to teams.
+// Dimensions of the benchmark organization. Each user is in ten groups, and in manual mode 500 groups are mapped to
+// teams.
 const (
 	benchUsers    = 100_000
 	benchGroups   = 5000
@@ -35,7 +36,7 @@ func groupID(i int) directory.ResourceID {
 
 func teamID(i int) directory.TeamID { return directory.TeamID(fmt.Sprintf("%032x", i)) }
 
-// newBenchLedger makes the organization, in auto mode.
+// newBenchLedger returns a ledger with the benchmark organization in auto mode.
 func newBenchLedger(b *testing.B) *fsmtest.Ledger {
 	l := fsmtest.New(b, state.Identity{Region: "eu", Cluster: "cluster-1"}, command.FourthLevel)
 	l.MustApply(acme, &command.CreateOrganization{})
@@ -61,13 +62,13 @@ func newBenchLedger(b *testing.B) *fsmtest.Ledger {
 		l.MustApply(acme, &command.PutTeam{ID: teamID(i), TeamFields: directory.TeamFields{Name: name}, NameKey: name})
 	}
 	l.Advance(time.Minute)
-	for range directory.MaxSyncRows / directory.MaxSyncBatch { // the log is full, of later changes
+	for range directory.MaxSyncRows / directory.MaxSyncBatch { // fill the sync log with later changes
 		l.MustApply(acme, &command.AppendSyncLog{Rows: make([]directory.SyncRow, directory.MaxSyncBatch)})
 	}
 	return l
 }
 
-// manualBenchSettings leads a tenth of the groups to teams, and some to a role.
+// manualBenchSettings returns manual mappings that assign a tenth of the groups to teams, and a tenth to a role.
 func manualBenchSettings() directory.AccessSettings {
 	s := directory.AccessSettings{Mode: directory.AccessManual}
 	for i := range benchMappings {
@@ -77,7 +78,8 @@ func manualBenchSettings() directory.AccessSettings {
 	return s
 }
 
-// cpuTime is what the process took, which other load on the machine hardly changes.
+// cpuTime returns the CPU time of the process in nanoseconds. Unlike wall time, it is barely affected by other load on
+// the machine.
 func cpuTime(b *testing.B) int64 {
 	var usage syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &usage); err != nil {
@@ -86,7 +88,7 @@ func cpuTime(b *testing.B) int64 {
 	return usage.Utime.Nano() + usage.Stime.Nano()
 }
 
-// BenchmarkAccess measures what the organization's size makes slow, in both modes.
+// BenchmarkAccess measures the operations whose cost grows with the size of the organization, in both mapping modes.
 func BenchmarkAccess(b *testing.B) {
 	l := newBenchLedger(b)
 	run := func(name string, mode directory.AccessMode, measure func(b *testing.B)) {
@@ -118,7 +120,7 @@ func BenchmarkAccess(b *testing.B) {
 		run("page of 100 members", settings.Mode, func(b *testing.B) {
 			service := access.New(ledger.Ledger{Proposer: l, Viewer: l, Try: fsm.DryRun}, nil, l.Now)
 			teams := slices.DeleteFunc(slices.Collect(access.Teams(o, "")), func(t access.Team) bool {
-				return settings.Mode == directory.AccessAuto && t.Group == nil // nobody is in it
+				return settings.Mode == directory.AccessAuto && t.Group == nil // such teams are empty in auto mode
 			})
 			for i := 0; b.Loop(); i++ {
 				call := api.Call{Organization: string(acme), ID: string(teams[i*7919%len(teams)].ID), Caller: api.Caller{Authority: api.Operator}}

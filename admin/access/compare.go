@@ -13,54 +13,54 @@ import (
 	"domicile/internal/collections"
 )
 
-// Difference is what a change of the settings changes for the people of an organization.
+// Difference describes how a change affects the access of an organization's users.
 type Difference struct {
-	People int // how many there are
-	Gain   int // how many get a team or a role, or a higher role, that they do not have
-	Lose   int // how many lose one, or get a lower one; somebody who does both counts twice
-	Owners int // how many owners there are afterwards, the root user among them; 0 if an organization is compared with itself
+	People int // total number of users
+	Gain   int // users who gain a team, a role or a higher role
+	Lose   int // users who lose a team or role, or are demoted; a user can count in both Gain and Lose
+	Owners int // owners after the change, including the root user; 0 if an organization is compared with itself
 	Teams  []TeamDifference
 	Roles  []RoleDifference
-	Page   []UserDifference // the next Ask.Size people whose access changes
-	More   bool             // there are others after them
-	Digest string           // equal if, and only if, the same people gain and lose the same
+	Page   []UserDifference // up to CompareOptions.Size users whose access changes
+	More   bool             // more such users follow Page
+	Digest string           // equal if and only if the same users gain and lose the same access
 }
 
-// TeamDifference is what changes in a team.
+// TeamDifference describes how a change affects one team.
 type TeamDifference struct {
 	ID           directory.TeamID
 	Name         string
 	New, Removed bool
-	Gain, Lose   int // people who join or become its administrators, and people who leave or stop being administrators
+	Gain, Lose   int // users who join or are promoted, and users who leave or are demoted
 }
 
-// RoleDifference is what changes for a role in the organization.
+// RoleDifference counts the users who gain and lose an organization role.
 type RoleDifference struct {
 	Role       directory.RoleID
 	Gain, Lose int
 }
 
-// UserDifference is somebody whose access changes.
+// UserDifference holds a user's access before and after a change.
 type UserDifference struct {
 	User          *directory.User
 	Before, After directory.Access
 }
 
-// CompareOptions says which page of people a comparison gives.
+// CompareOptions selects the page of users that Compare returns, and the time at which access is evaluated.
 type CompareOptions struct {
 	Size   int
-	Source directory.Source // of the last person of the page before; people come by source and number
+	Source directory.Source // with Number, the last user of the previous page; users are sorted by both
 	Number directory.Number
 	Now    directory.Time
 }
 
-// isOnEarlierPage reports whether a person is on an earlier page.
+// isOnEarlierPage reports whether a user sorts at or before the end of the previous page.
 func (opts *CompareOptions) isOnEarlierPage(user *directory.User) bool {
 	return user.Source < opts.Source || user.Source == opts.Source && user.Number <= opts.Number
 }
 
-// Compare derives what everybody may do before and after a change, which may convert people, or bring some and take others away. It keeps sums
-// for each team, and one page of people.
+// Compare derives the access of every user before and after a change, which may also convert, add or remove users. It
+// returns totals for each team and role, and one page of the affected users.
 func Compare(before, after *state.Organization, opts CompareOptions) Difference {
 	c := comparison{
 		before: before, after: after, opts: opts, digest: sha256.New(), teams: make(map[directory.TeamID]*TeamDifference), roles: make(map[directory.RoleID]*RoleDifference),
@@ -81,7 +81,7 @@ func Compare(before, after *state.Organization, opts CompareOptions) Difference 
 	return c.result()
 }
 
-// userAccess returns a user's access; it is empty if the user does not exist.
+// userAccess returns the access of the user with number n, which is empty if the user does not exist.
 func userAccess(o *state.Organization, n directory.Number, now directory.Time) directory.Access {
 	user, ok := o.UserByNumber(n)
 	if !ok {
@@ -99,10 +99,10 @@ type comparison struct {
 	teams  map[directory.TeamID]*TeamDifference
 	roles  map[directory.RoleID]*RoleDifference
 
-	gains, loses bool // of the current person
+	gains, loses bool // for the user being compared
 }
 
-// compareAutomaticTeams notes the teams that groups make by one of the two settings only.
+// compareAutomaticTeams records the teams that a group creates either before or after the change, but not both.
 func (c *comparison) compareAutomaticTeams() {
 	for group := range c.before.AllGroups() {
 		id, before := c.before.Rules().TeamOf(group)
@@ -126,7 +126,7 @@ func (c *comparison) team(id directory.TeamID) *TeamDifference {
 	return team
 }
 
-// teamName is what a team will be called, or was if it will be gone.
+// teamName returns a team's name after the change, or its old name if the change removes the team.
 func (c *comparison) teamName(id directory.TeamID) string {
 	stored, isStored := c.after.StoredTeam(id)
 	if group, ok := c.before.GroupOfTeam(id); ok && (!isStored || c.after.Rules().HasAutoTeam(group)) {
@@ -179,7 +179,7 @@ func sortTeamsByID(teams []directory.TeamAccess) []directory.TeamAccess {
 	return teams
 }
 
-// compareTeamRole notes a person's role in a team before and after; none is empty.
+// compareTeamRole records a change of a user's role in a team. An empty role means that the user is not a member.
 func (c *comparison) compareTeamRole(p *UserDifference, id directory.TeamID, before, after directory.RoleID) {
 	if before == after {
 		return
@@ -195,7 +195,8 @@ func (c *comparison) compareTeamRole(p *UserDifference, id directory.TeamID, bef
 	fmt.Fprintf(c.digest, "%d %s %s %s\n", p.User.Number, id, before, after)
 }
 
-// compareRoles notes a person's roles in the organization before and after. Of the ranked ones, a higher one instead of another is no loss.
+// compareRoles records the changes to a user's organization roles. A promotion to a higher ranked role does not count
+// as losing access.
 func (c *comparison) compareRoles(p *UserDifference) {
 	before, after := p.Before.Role, p.After.Role
 	c.gains = c.gains || after.Rank() > before.Rank()
@@ -219,7 +220,7 @@ func (c *comparison) compareRoles(p *UserDifference) {
 }
 
 func (c *comparison) recordLostRole(p *UserDifference, role directory.RoleID) {
-	if role != directory.RoleMember { // which everybody has
+	if role != directory.RoleMember { // every user is at least a member
 		c.role(role).Lose++
 		fmt.Fprintf(c.digest, "%d -%s\n", p.User.Number, role)
 	}

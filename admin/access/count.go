@@ -9,7 +9,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// CountMembers counts the Members of a team. It looks at hardly any record: lists have many teams, and some of them everybody.
+// CountMembers returns the number of users that Members would yield. It avoids reading user records where it can,
+// because a list shows many teams and some teams contain every user.
 func CountMembers(o *state.Organization, id directory.TeamID, now directory.Time) int {
 	var numbers []directory.Number
 	for _, group := range teamGroups(o, id) {
@@ -25,11 +26,12 @@ func CountMembers(o *state.Organization, id directory.TeamID, now directory.Time
 	return len(slices.Compact(numbers))
 }
 
-// memberCountCache remembers the counts of one organization. Any change of an organization makes a new record of it, and the counts start again. A grant
-// that has ended may be counted until it is swept, which is such a change.
+// memberCountCache caches the team sizes of one organization. Every change to an organization produces a new
+// *state.Organization, which resets the cache. An expired grant may still be counted until it is swept, which is also
+// such a change.
 type memberCountCache struct {
 	mu    sync.Mutex
-	org   weak.Pointer[state.Organization] // guarded by mu, as what follows
+	org   weak.Pointer[state.Organization] // org and teams are guarded by mu
 	teams map[directory.TeamID]int
 }
 

@@ -1,4 +1,5 @@
-// Package access calculates who is in which team with which role, and why: the console's operations about teams, roles and
-// group mappings, and previews for a whole organization.
-// It never decides about a single person: directory.Derive does.
+// Package access implements the API operations for teams, roles and group mappings, including previews of how a change
+// affects a whole organization.
+//
+// The package never computes the access of an individual user itself. It relies on directory.Derive for that.
 package access

@@ -14,7 +14,8 @@ import (
 	"domicile/text"
 )
 
-// Explain says why somebody has one role or team, or why not. Errors: KindNotFound; KindInvalid for a name that several teams have.
+// Explain explains why a user does or does not have a role or a team membership. The error is KindInvalid if several
+// teams have the requested name.
 func (s *Service) Explain(ctx context.Context, call api.Call, in api.ExplanationQuery) (api.AccessExplanation, error) {
 	view, o, err := s.Read(ctx, call)
 	if err != nil {
@@ -58,7 +59,7 @@ func explanationOutcome(o *state.Organization, user *directory.User, e *api.Acce
 }
 
 func explainRole(o *state.Organization, access *directory.Access, role directory.RoleID) api.AccessExplanation {
-	reasons := slices.DeleteFunc(slices.Clone(access.Reasons), func(r directory.Reason) bool { // an owner is an administrator, too
+	reasons := slices.DeleteFunc(slices.Clone(access.Reasons), func(r directory.Reason) bool { // the owner role includes the administrator role
 		return r.Role != role && (role.Rank() == 0 || r.Role.Rank() < role.Rank())
 	})
 	out := api.AccessExplanation{Role: string(role), Access: newAccessRenderer(o).toAPIAccess(&directory.Access{Role: access.Role, Roles: access.Roles, Reasons: reasons})}
@@ -86,7 +87,8 @@ func explainTeam(o *state.Organization, access *directory.Access, team *Team) ap
 	return out
 }
 
-// explainUnknownTeam looks for a group of the user that would make a team of this name, but for the filter.
+// explainUnknownTeam explains a name that matches no team. It looks for one of the user's groups that would create a
+// team with this name if the filter did not exclude it.
 func explainUnknownTeam(o *state.Organization, user *directory.User, name string) api.AccessExplanation {
 	out := api.AccessExplanation{Outcome: "unknown", UserName: user.UserName}
 	for _, group := range filteredOutGroups(o, user) {
@@ -98,7 +100,8 @@ func explainUnknownTeam(o *state.Organization, user *directory.User, name string
 	return out
 }
 
-// findTeamsByIDOrName finds the team with an id, or else those with a name. Letter case and spaces at its end do not count.
+// findTeamsByIDOrName returns the team whose ID is name, or else all teams with that name. The comparison ignores case
+// and trailing spaces in team names.
 func findTeamsByIDOrName(o *state.Organization, name string) (found []Team) {
 	if team, ok := FindTeam(o, directory.TeamID(name)); ok {
 		return []Team{team}

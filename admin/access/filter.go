@@ -11,8 +11,8 @@ import (
 	"domicile/text"
 )
 
-// resolveFilter reads the names of groups that make teams, and folds them. Commas are between names, unless the whole text is a name: the filter has it
-// already, or there is such a group.
+// resolveFilter parses and case-folds the name patterns of the groups that create teams. Commas separate patterns,
+// unless the whole string is already in the filter or matches an existing group.
 func (n *nameResolver) resolveFilter(field string, entries []string) []string {
 	folded := make([]string, 0, len(entries))
 	for i, entry := range entries {
@@ -30,7 +30,7 @@ func (n *nameResolver) resolveFilter(field string, entries []string) []string {
 	return removeDuplicates(folded)
 }
 
-// isKnownPattern reports whether the filter has a folded name already, or a group passes it.
+// isKnownPattern reports whether a case-folded pattern is already in the filter or matches an existing group.
 func (n *nameResolver) isKnownPattern(name string) bool {
 	if slices.Contains(n.current.Auto.Filter, name) {
 		return true
@@ -44,8 +44,8 @@ func (n *nameResolver) isKnownPattern(name string) bool {
 	return false
 }
 
-// groupNameKey folds what somebody calls a group. Some directories have names with a space at their end, which nobody sees or types: where there is such
-// a group and none without it, its own key is meant.
+// groupNameKey returns the case-folded key for a group name that a user entered. Some directories have group names with
+// surrounding spaces, which users neither see nor type. If only such a group matches, its own key is returned.
 func groupNameKey(o *state.Organization, name string) string {
 	key := directory.Fold(strings.TrimSpace(name))
 	for group := range groupsNamed(o, name) {
@@ -54,7 +54,8 @@ func groupNameKey(o *state.Organization, name string) string {
 	return key
 }
 
-// groupsNamed iterates over the groups that somebody calls so.
+// groupsNamed returns an iterator over the groups with the given name. If there are none, it falls back to groups whose
+// names differ only by surrounding spaces.
 func groupsNamed(o *state.Organization, name string) iter.Seq[*directory.Group] {
 	key := directory.Fold(strings.TrimSpace(name))
 	for range o.GroupsByName(key) {

@@ -11,7 +11,7 @@ import (
 	"domicile/internal/collections"
 )
 
-// ListGroups returns a page of the groups that the identity provider sent, by name. Errors: KindInvalid, KindNotFound.
+// ListGroups returns a page of the groups that the identity provider has provisioned, sorted by name.
 func (s *Service) ListGroups(ctx context.Context, call api.Call, in api.GroupQuery) (api.Groups, error) {
 	size, after, err := paging.Parse(in.Paging)
 	if err != nil {
@@ -43,7 +43,8 @@ func (s *Service) ListGroups(ctx context.Context, call api.Call, in api.GroupQue
 	return api.Groups{NextPage: next, Total: collections.Count(all), Groups: collections.Map(groups, func(g *directory.Group) api.Group { return toAPIGroup(o, g) })}, nil
 }
 
-// toAPIGroup says what a group leads to by the rules in force.
+// toAPIGroup converts a group to its API form, including the teams and roles that the active group mappings assign to
+// it.
 func toAPIGroup(o *state.Organization, g *directory.Group) api.Group {
 	out := api.Group{ID: string(g.ID), DisplayName: g.DisplayName, ExternalID: g.ExternalID}
 	if imported, ok := o.Imported(g.ID); ok {

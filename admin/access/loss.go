@@ -35,7 +35,8 @@ func toAPILossReason(step *directory.LossStep) api.LossCause {
 	return api.LossCause{Why: fmt.Sprintf(text, values...), Reason: text, Values: values}
 }
 
-// LargestLossStep finds the step of a loss that took something from the most people, of the first thousand; nil: none is known.
+// LargestLossStep returns the step of a loss that affected the most users, considering only the first 1,000 steps. It
+// returns nil if no step was recorded.
 func LargestLossStep(o *state.Organization, l *directory.Loss) (largest *directory.LossStep) {
 	const maxSteps = 1000
 	n := 0
@@ -50,7 +51,7 @@ func LargestLossStep(o *state.Organization, l *directory.Loss) (largest *directo
 	return largest
 }
 
-// ListLosses returns a page of losses, newest first. Errors: KindInvalid, KindNotFound.
+// ListLosses returns a page of losses, newest first.
 func (s *Service) ListLosses(ctx context.Context, call api.Call, in api.Paging) (api.Losses, error) {
 	size, older, err := paging.ParseNewestFirst(in)
 	if err != nil {
@@ -65,7 +66,8 @@ func (s *Service) ListLosses(ctx context.Context, call api.Call, in api.Paging) 
 	return api.Losses{Losses: collections.Map(losses, func(l *directory.Loss) api.Loss { return toAPILoss(o, l) }), NextPage: next}, nil
 }
 
-// isVisible reports whether a loss is there for people: something can be restored, or still stands.
+// isVisible reports whether the API shows a loss, which it does while access can still be restored or restored access
+// is still in effect.
 func (s *Service) isVisible(l *directory.Loss) bool {
 	return l.Restored+l.Regranted > 0 || !l.Expired(s.now())
 }
@@ -83,7 +85,7 @@ func (s *Service) findLoss(ctx context.Context, call api.Call) (*state.Organizat
 	return o, loss, nil
 }
 
-// GetLoss returns a loss with a page of those who lost something. Errors: KindInvalid, KindNotFound.
+// GetLoss returns a loss with a page of the affected users.
 func (s *Service) GetLoss(ctx context.Context, call api.Call, in api.Paging) (api.LossWithPeople, error) {
 	size, number, err := paging.ParseNumber(in)
 	if err != nil {
@@ -99,7 +101,8 @@ func (s *Service) GetLoss(ctx context.Context, call api.Call, in api.Paging) (ap
 	})}, nil
 }
 
-// summarizeSteps puts together what had one cause: an identity provider sends a request for each person.
+// summarizeSteps merges the steps of a loss that have the same cause and are close in time, because an identity
+// provider sends a separate request for each user.
 func summarizeSteps(o *state.Organization, loss *directory.Loss) (steps []api.LossStep) {
 	const maxSteps, maxGap = 200, 10 * time.Second
 	type cause struct {
@@ -129,15 +132,15 @@ func summarizeSteps(o *state.Organization, loss *directory.Loss) (steps []api.Lo
 	return steps
 }
 
-// affectedUser is somebody who lost something.
+// affectedUser is a user who lost access in a loss.
 type affectedUser struct {
 	user    *directory.User
 	deleted bool
 	lost    []directory.LossFact
 }
 
-// affectedUsers iterates over the people who lost something, from the first number above n, without those who were erased since. When it is too late
-// to restore more, it has only those for whom something was restored.
+// affectedUsers returns an iterator over the users affected by a loss whose numbers are greater than n. It skips users
+// who have since been erased. After the loss has expired, it yields only the users whose access was restored.
 func (s *Service) affectedUsers(o *state.Organization, loss *directory.Loss, n directory.Number) iter.Seq[affectedUser] {
 	facts := o.LossFacts(loss.Seq, n)
 	if loss.Expired(s.now()) {
@@ -162,7 +165,8 @@ func (s *Service) affectedUsers(o *state.Organization, loss *directory.Loss, n d
 	}
 }
 
-// restoredFacts iterates over what was restored from a loss and still stands by user, from the first above n.
+// restoredFacts returns an iterator over the access that was restored from a loss and is still in effect. It is sorted
+// by user number and starts after n.
 func restoredFacts(o *state.Organization, loss *directory.Loss, n directory.Number) iter.Seq[directory.LossFact] {
 	if loss.Regranted == 0 {
 		return o.RestoredFromLoss(loss.Seq, n)
@@ -177,7 +181,7 @@ func restoredFacts(o *state.Organization, loss *directory.Loss, n directory.Numb
 	return slices.Values(slices.Compact(all))
 }
 
-// newUserFinder returns a function that finds people by number, deleted ones too.
+// newUserFinder returns a function that looks up users by number, including deleted users.
 func newUserFinder(o *state.Organization) func(directory.Number) (affectedUser, bool) {
 	deleted := make(map[directory.Number]*directory.User, state.DeletedUsers.Count(o))
 	for row := range o.DeletedUsers() {
@@ -231,7 +235,7 @@ func toAPIAffectedUser(o *state.Organization, loss *directory.Loss, p *affectedU
 	return out
 }
 
-// withCause adds to what somebody lost when, by whom and why.
+// withCause adds the time, actor and reason of a loss step to a lost item. step may be nil.
 func withCause(item api.LostThing, step *directory.LossStep) api.LostThing {
 	if step == nil {
 		return item
@@ -241,12 +245,12 @@ func withCause(item api.LostThing, step *directory.LossStep) api.LostThing {
 	return item
 }
 
-// currentAccess is what somebody has now, to be compared with what was lost.
+// currentAccess is a user's current access, for comparison with what the user lost.
 type currentAccess struct {
 	o        *state.Organization
-	restored map[directory.Number]bool // by group
+	restored map[directory.Number]bool // for each of the user's groups, whether the membership was restored
 	Access   directory.Access
-	grants   []*directory.Grant // that gave something back
+	grants   []*directory.Grant // grants that restored lost access
 }
 
 func newCurrentAccess(o *state.Organization, user *directory.User) *currentAccess {
@@ -273,7 +277,8 @@ func (p *currentAccess) describeGroup(number directory.Number) api.LostGroup {
 	return group
 }
 
-// describeAccess shows a team or a role that was lost. Of an old loss only what was given back is known.
+// describeAccess describes a lost team membership or role and its current state. For old losses, whose steps were not
+// recorded, step is nil and only the restored access is known.
 func (p *currentAccess) describeAccess(loss *directory.Loss, step *directory.LossStep) (items []api.LostThing) {
 	if step == nil {
 		for _, grant := range p.grants {
@@ -305,8 +310,9 @@ func toAPILostAccess(step *directory.LossStep, team *directory.Team, status stri
 	return item
 }
 
-// RestoreLoss gives people back what they lost: places in groups beside what the identity provider says, teams and roles by hand. Errors:
-// KindNotFound; KindInvalid for somebody who lost nothing, and for a group through which nobody did; KindTooLarge.
+// RestoreLoss restores the access that users lost. Group memberships are restored alongside the identity provider's
+// data, and teams and roles are restored as manual grants. The error is KindInvalid if the request names a user or
+// group that the loss did not affect.
 func (s *Service) RestoreLoss(ctx context.Context, call api.Call, in api.LossRestoration) (api.LossRestored, error) {
 	o, loss, err := s.findLoss(ctx, call)
 	if err != nil {
@@ -357,7 +363,7 @@ func (s *Service) RestoreLoss(ctx context.Context, call api.Call, in api.LossRes
 	return api.LossRestored{Loss: toAPILoss(o, loss), LeftOut: leftOut}, nil
 }
 
-// parseLossPart says which facts of a loss a person means.
+// parseLossPart returns the part of a loss that a request selects.
 func parseLossPart(o *state.Organization, loss *directory.Loss, in *api.LossRestoration) (part directory.LossSelector, err error) {
 	part.From, part.Until = toLedgerTime(in.Since), toLedgerTime(in.Until)
 	if in.Until != nil {
@@ -375,7 +381,8 @@ func parseLossPart(o *state.Organization, loss *directory.Loss, in *api.LossRest
 	return part, nil
 }
 
-// findLossGroups finds the groups of a loss that have a name now, had it then, or have it as their id.
+// findLossGroups returns the groups involved in a loss whose ID, current name or name at the time of the loss equals
+// name.
 func findLossGroups(o *state.Organization, loss *directory.Loss, name string) (found []directory.Number) {
 	key, checked := directory.Fold(name), make(map[directory.Number]bool)
 	check := func(number directory.Number, oldName string) {
@@ -398,7 +405,7 @@ func findLossGroups(o *state.Organization, loss *directory.Loss, name string) (f
 	return found
 }
 
-// EndRestoration takes away again what was restored. Errors: KindNotFound.
+// EndRestoration removes the access that was restored from a loss.
 func (s *Service) EndRestoration(ctx context.Context, call api.Call, in api.RestorationEnd) (api.None, error) {
 	o, loss, err := s.findLoss(ctx, call)
 	if err != nil {
@@ -408,7 +415,7 @@ func (s *Service) EndRestoration(ctx context.Context, call api.Call, in api.Rest
 	find := newUserFinder(o)
 	for fact := range restoredFacts(o, loss, 0) {
 		p, ok := find(fact.User)
-		if ok && (in.User == "" || in.User == string(p.user.ID)) && !slices.Contains(ids[max(0, len(ids)-1):], p.user.ID) { // they come by user
+		if ok && (in.User == "" || in.User == string(p.user.ID)) && !slices.Contains(ids[max(0, len(ids)-1):], p.user.ID) { // facts are sorted by user
 			ids = append(ids, p.user.ID)
 		}
 	}

@@ -10,12 +10,13 @@ import (
 	"domicile/internal/collections"
 )
 
-// Members iterates over the people in a team in the order of their numbers, from the first above after.
+// Members returns an iterator over the members of a team whose user numbers are greater than after, in ascending order.
 func Members(o *state.Organization, id directory.TeamID, after directory.Number, now directory.Time) iter.Seq[*directory.User] {
 	return mergeUsers(teamMemberSources(o, id, now), after)
 }
 
-// mergeUsers iterates over the users in sources, in the order of their numbers, from the first above after.
+// mergeUsers returns an iterator over the users in any of the sources whose numbers are greater than after, in
+// ascending order.
 func mergeUsers(sources []userSource, after directory.Number) iter.Seq[*directory.User] {
 	return func(yield func(*directory.User) bool) {
 		for {
@@ -33,10 +34,11 @@ func mergeUsers(sources []userSource, after directory.Number) iter.Seq[*director
 	}
 }
 
-// userSource iterates over people who are active, in the order of their numbers, from the first above n.
+// A userSource returns an iterator over active users whose numbers are greater than n, in ascending order.
 type userSource func(n directory.Number) iter.Seq[*directory.User]
 
-// activeUsers finds the people with these numbers who are active. Groups as members are nobody.
+// activeUsers returns an iterator over the active users with the given numbers. It skips numbers that belong to nested
+// groups.
 func activeUsers(o *state.Organization, numbers iter.Seq[directory.Number]) iter.Seq[*directory.User] {
 	return func(yield func(*directory.User) bool) {
 		for number := range numbers {
@@ -47,12 +49,13 @@ func activeUsers(o *state.Organization, numbers iter.Seq[directory.Number]) iter
 	}
 }
 
-// groupMemberIterators returns the provisioned and the restored members of a group.
+// groupMemberIterators returns two functions that iterate over a group: one over its provisioned members and one over
+// its restored members.
 func groupMemberIterators(o *state.Organization) []func(group, n directory.Number) iter.Seq[directory.Number] {
 	return []func(group, n directory.Number) iter.Seq[directory.Number]{o.MembersAfter, o.RestoredMembers}
 }
 
-// teamMemberSources returns what puts people in a team: groups of the identity provider's, and grants.
+// teamMemberSources returns the sources of a team's members: the identity provider's groups and manual grants.
 func teamMemberSources(o *state.Organization, id directory.TeamID, now directory.Time) []userSource {
 	var sources []userSource
 	for _, group := range teamGroups(o, id) {
@@ -73,7 +76,7 @@ func teamMemberSources(o *state.Organization, id directory.TeamID, now directory
 	})
 }
 
-// teamGroups lists the groups that lead to a team.
+// teamGroups returns the groups whose members belong to a team.
 func teamGroups(o *state.Organization, id directory.TeamID) (groups []*directory.Group) {
 	if g, ok := findSourceGroup(o, id); ok {
 		groups = append(groups, g)
@@ -89,15 +92,16 @@ func teamGroups(o *state.Organization, id directory.TeamID) (groups []*directory
 	return groups
 }
 
-// mergeBatch returns the next people of all sources, in order and each once, and whether there may be more.
+// mergeBatch returns the next batch of users from all sources, sorted and without duplicates, and reports whether more
+// may follow.
 func mergeBatch(sources []userSource, after directory.Number) (users []*directory.User, more bool) {
-	const batchSize = 128 // of each source: a little more than a page
+	const batchSize = 128 // per source; slightly more than a page
 	end := ^directory.Number(0)
 	for _, source := range sources {
 		count := 0
 		for user := range source(after) {
 			users = append(users, user)
-			if count++; count == batchSize { // what is beyond its last one, other sources may have before it
+			if count++; count == batchSize { // end the batch here, or this source's unread users could be skipped
 				end, more = min(end, user.Number), true
 				break
 			}

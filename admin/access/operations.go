@@ -5,7 +5,7 @@ import (
 	"domicile/internal/api"
 )
 
-// Operations lists those of the API that the service runs.
+// Operations returns the API operations that the service implements.
 func (s *Service) Operations() []api.Handler {
 	do := api.Do
 	return []api.Handler{

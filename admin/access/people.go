@@ -12,13 +12,13 @@ import (
 	"domicile/internal/collections"
 )
 
-// Filter asks for people by what follows from an organization's facts.
+// Filter selects users by their derived team membership and role.
 type Filter struct {
-	Team directory.TeamID // empty: whichever
-	Role directory.RoleID // empty: whichever
+	Team directory.TeamID // empty matches any team
+	Role directory.RoleID // empty matches any role
 }
 
-// Matches reports whether somebody has the role and is in the team.
+// Matches reports whether a user has the role and is in the team.
 func (f Filter) Matches(o *state.Organization, user *directory.User, now directory.Time) bool {
 	if f == (Filter{}) {
 		return true
@@ -28,7 +28,8 @@ func (f Filter) Matches(o *state.Organization, user *directory.User, now directo
 		(f.Role == "" || access.Role == f.Role || slices.Contains(access.Roles, f.Role))
 }
 
-// Candidates iterates over few people among whom are all that pass, in the order of their numbers, from the first above after.
+// Candidates returns an iterator over a small superset of the users that match the filter. It yields the users whose
+// numbers are greater than after, in ascending order.
 func (f Filter) Candidates(o *state.Organization, after directory.Number, now directory.Time) iter.Seq[*directory.User] {
 	if f.Team != "" {
 		return Members(o, f.Team, after, now)
@@ -36,7 +37,7 @@ func (f Filter) Candidates(o *state.Organization, after directory.Number, now di
 	return mergeUsers(roleHolderSources(o, f.Role), after)
 }
 
-// roleHolderSources returns what may give people a role in the organization.
+// roleHolderSources returns the sources of the users who may have an organization role.
 func roleHolderSources(o *state.Organization, role directory.RoleID) []userSource {
 	if role == o.Rules().DefaultRole() {
 		return []userSource{func(n directory.Number) iter.Seq[*directory.User] {
@@ -71,7 +72,8 @@ func roleHolderSources(o *state.Organization, role directory.RoleID) []userSourc
 	return sources
 }
 
-// ResolveTeam finds a team by its id, or by a name that no other one has. Errors: KindInvalid with the field.
+// ResolveTeam returns the team with the given ID or unique name. If the name is unknown or ambiguous, it returns a
+// KindInvalid error for field.
 func ResolveTeam(o *state.Organization, field, name string) (Team, error) {
 	if team, ok := FindTeam(o, directory.TeamID(name)); ok {
 		return team, nil
@@ -90,8 +92,8 @@ func ResolveTeam(o *state.Organization, field, name string) (Team, error) {
 	return Team{}, directory.Errorf(directory.KindInvalid, field, "there is no team %q", directory.Truncate(name, 128))
 }
 
-// NewInvitation reads the teams and roles that an invited person will get. Errors: KindInvalid with the field; KindForbidden for more than the
-// caller has.
+// NewInvitation builds an invitation with the role and teams that the request gives to the new user. The error is
+// KindInvalid if a team cannot be resolved, and KindForbidden if a caller other than an owner sets confirm.
 func NewInvitation(o *state.Organization, call api.Call, in *api.NewUser) (command.Invitation, error) {
 	invitation := command.Invitation{Expires: toLedgerTime(in.Expires), Confirmed: in.Confirm}
 	role := directory.RoleID(in.Role)

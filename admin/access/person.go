@@ -13,7 +13,7 @@ import (
 	"domicile/internal/collections"
 )
 
-// GetUserAccess says what somebody may do and why. Errors: KindNotFound.
+// GetUserAccess returns a user's roles and teams, with the reasons for each.
 func (s *Service) GetUserAccess(ctx context.Context, call api.Call, _ api.None) (api.UserAccess, error) {
 	o, err := s.Organization(ctx, call)
 	if err != nil {
@@ -29,7 +29,7 @@ func (s *Service) GetUserAccess(ctx context.Context, call api.Call, _ api.None) 
 	return out, nil
 }
 
-// filteredOutGroups lists the groups of somebody that would make a team, but for the filter.
+// filteredOutGroups returns the user's groups that would create a team if the filter did not exclude them.
 func filteredOutGroups(o *state.Organization, user *directory.User) (groups []api.GroupWithoutTeam) {
 	rules, settings := o.Rules(), o.Rules().Settings()
 	if settings.Mode != directory.AccessAuto || settings.Waiting || !user.Active || !rules.GroupsApplyTo(user) {
@@ -46,7 +46,8 @@ func filteredOutGroups(o *state.Organization, user *directory.User) (groups []ap
 	return groups
 }
 
-// formerGroupName is what a group was called when somebody lost its team because it was renamed, as far as that is known.
+// formerGroupName returns the name that a group had before a rename caused the user to lose its team, or "" if no such
+// loss is recorded.
 func formerGroupName(o *state.Organization, user *directory.User, group *directory.Group) string {
 	for loss := range o.Losses() {
 		for fact := range o.LossFactsOf(loss.Seq, user.Number) {
@@ -58,7 +59,7 @@ func formerGroupName(o *state.Organization, user *directory.User, group *directo
 	return ""
 }
 
-// accessRenderer shows what people may do, and why.
+// accessRenderer converts derived access and its reasons to their API form.
 type accessRenderer struct{ o *state.Organization }
 
 func newAccessRenderer(o *state.Organization) accessRenderer { return accessRenderer{o} }
@@ -83,7 +84,7 @@ func (t accessRenderer) toAPIReasons(reasons []directory.Reason) []api.Reason {
 				out.Since = &at
 				if loss, ok := t.o.Loss(r.Membership.Restored); ok {
 					out.Loss, out.Actor = strconv.FormatUint(loss.Seq, 10), loss.RestoredBy
-				} else if row, ok := t.o.SyncChange(group.ID, since); ok { // who put the person there
+				} else if row, ok := t.o.SyncChange(group.ID, since); ok { // the request that added the user to the group
 					out.Actor, out.Request = row.Actor, row.Request
 				}
 			}
@@ -98,15 +99,15 @@ func (t accessRenderer) toAPIReasons(reasons []directory.Reason) []api.Reason {
 	})
 }
 
-// GiveRole gives somebody a role in the organization by hand. Errors: KindInvalid with the field, KindNotFound; KindForbidden for more than
-// the caller has.
+// GiveRole manually assigns an organization role to a user. The error is KindForbidden if the caller may not assign
+// that role.
 func (s *Service) GiveRole(ctx context.Context, call api.Call, in api.RoleGiven) (api.UserAccess, error) {
 	grant := command.Grant{User: directory.ResourceID(call.ID), Role: directory.RoleID(call.ChildID), Expires: toLedgerTime(in.Expires)}
 	return s.changeGrants(ctx, call, call.ID, &command.ChangeGrants{Put: []command.Grant{grant}})
 }
 
-// TakeRole takes away a role that somebody was given by hand. Errors: KindNotFound; KindForbidden for more than the caller has; KindConflict
-// for the last owner.
+// TakeRole removes a manually assigned role from a user. The error is KindForbidden if the caller may not remove that
+// role, and KindConflict if the user is the last owner.
 func (s *Service) TakeRole(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
 	role := directory.RoleID(call.ChildID)
 	if role == directory.RoleOwner {
@@ -122,8 +123,9 @@ func (s *Service) TakeRole(ctx context.Context, call api.Call, _ api.None) (api.
 	return api.None{}, err
 }
 
-// CheckNotLastOwner refuses to let the last owner go, unless the operator does it, who alone could name another one. Callers who may
-// not change owners are left to the ledger, which refuses them for that reason.
+// CheckNotLastOwner returns an error if the leaving user is the last owner of an organization that has no root address.
+// The operator is exempt, because the operator can appoint another owner. The check is also skipped for callers who may
+// not change owners, since the ledger rejects their request for that reason.
 func (s *Service) CheckNotLastOwner(o *state.Organization, call api.Call, leaving directory.ResourceID) error {
 	owners, now := Filter{Role: directory.RoleOwner}, s.now()
 	user, ok := o.User(leaving)
@@ -138,7 +140,8 @@ func (s *Service) CheckNotLastOwner(o *state.Organization, call api.Call, leavin
 	return directory.Errorf(directory.KindConflict, "", "this is the last owner: make somebody else an owner first")
 }
 
-// CheckCanChangeEmail refuses to let administrators give another administrator an address, by which they could sign in as that person.
+// CheckCanChangeEmail returns an error if an administrator tries to change another administrator's email address, which
+// would allow signing in as that user.
 func (s *Service) CheckCanChangeEmail(o *state.Organization, call api.Call, user *directory.User) error {
 	if !call.Authority.AtLeast(api.Owner) && call.User != string(user.ID) && o.Access(user, s.now()).Role == directory.RoleAdministrator {
 		return directory.Errorf(directory.KindForbidden, "email", "only an owner may change the address of another administrator")

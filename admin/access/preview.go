@@ -14,10 +14,10 @@ import (
 	"domicile/internal/message"
 )
 
-// PreviewSettings tells what other rules would change, and changes nothing. Errors: KindInvalid with the field, KindForbidden for more than
-// the caller has, KindNotFound.
+// PreviewSettings reports how new group mappings would change the users' access, without applying them. The error is
+// KindForbidden if the caller's authority does not allow the change.
 func (s *Service) PreviewSettings(ctx context.Context, call api.Call, in api.AccessTrial) (api.AccessPreview, error) {
-	call.Rights = nil // A key that may only read sees what teams:write would do.
+	call.Rights = nil // A read-only API key can preview what a key with teams:write could do.
 	c, err := s.parseMappingChange(ctx, call, &in.AccessFields, in.Convert)
 	if err != nil {
 		return api.AccessPreview{}, err
@@ -25,7 +25,7 @@ func (s *Service) PreviewSettings(ctx context.Context, call api.Call, in api.Acc
 	return s.preview(call, c, in.Paging)
 }
 
-// preview makes the change on a copy of the view, and compares.
+// preview applies the change to a copy of the view and compares the result with the original.
 func (s *Service) preview(call api.Call, c *mappingChange, page api.Paging) (api.AccessPreview, error) {
 	size, after, err := paging.Parse(page)
 	if err != nil {
@@ -60,10 +60,10 @@ func (s *Service) applyToCopy(call api.Call, c *mappingChange) (*state.Organizat
 	return ledger.FindOrganization(view, call)
 }
 
-// syncWindow is how long after a change of the identity provider's more are likely.
+// syncWindow is how long after a change by the identity provider its sync is assumed to be still running.
 const syncWindow = directory.Time(60 * 1_000_000)
 
-// maxPreviewTeams bounds the teams in a preview.
+// maxPreviewTeams limits the number of teams in a preview.
 const maxPreviewTeams = 1000
 
 func toAPIPreview(o *state.Organization, next *directory.Rules, d Difference, now directory.Time) api.AccessPreview {
@@ -100,7 +100,8 @@ func toAPIPreview(o *state.Organization, next *directory.Rules, d Difference, no
 	return out
 }
 
-// findCollisions lists people by hand whom the identity provider wanted to create, the last refused first, as far as the sync log has it.
+// findCollisions returns the invited and just-in-time users whose names the identity provider tried to provision, most
+// recent conflict first. It finds only the conflicts that are still in the sync log.
 func findCollisions(o *state.Organization, converted []directory.ResourceID) []api.Collision {
 	var found []api.Collision
 	seen := make(map[directory.Number]bool)
@@ -120,9 +121,9 @@ func findCollisions(o *state.Organization, converted []directory.ResourceID) []a
 	return found
 }
 
-// previewWarnings tells what a person should know before putting rules in force.
+// previewWarnings returns the warnings that an administrator should see before applying new group mappings.
 func previewWarnings(o *state.Organization, next *directory.Rules, d *Difference, now directory.Time) []message.Message {
-	const maxLossPercent = 10 // percent
+	const maxLossPercent = 10
 	var all []message.Message
 	warn := func(format string, args ...any) { all = append(all, message.New(format, args...)) }
 	if d.Lose*100 > d.People*maxLossPercent {
@@ -159,7 +160,7 @@ func previewWarnings(o *state.Organization, next *directory.Rules, d *Difference
 			nested = append(nested, group.DisplayName)
 		}
 	}
-	const maxNamed = 5 // groups with the same fault; of 500 nobody reads the names
+	const maxNamed = 5 // groups to name for each problem; a longer list would not be read
 	for _, problem := range []struct {
 		groups []string
 		format string

@@ -16,7 +16,7 @@ import (
 	"domicile/fsm/state"
 )
 
-// checkProperty tries a property on random organizations at several moments of their lives.
+// checkProperty checks a property on random organizations, at several points in the history of each.
 func checkProperty(t *testing.T, property func(w *randomOrg)) {
 	for seed := range uint64(25) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
@@ -29,20 +29,21 @@ func checkProperty(t *testing.T, property func(w *randomOrg)) {
 	}
 }
 
-// teamMembership is somebody's in a team.
+// teamMembership is a user's membership in one team.
 type teamMembership struct {
 	name string
 	role directory.RoleID
 }
 
-// accessSpec is what somebody may do, without the reasons.
+// accessSpec is a user's access without the reasons for it.
 type accessSpec struct {
 	role  directory.RoleID
 	roles map[directory.RoleID]bool
 	teams map[directory.TeamID]teamMembership
 }
 
-// referenceAccess says what somebody may do by the rules as people are told them: one look at all groups, then one at all that was given.
+// referenceAccess is a simple reference implementation of the documented access rules. It scans all groups and then all
+// grants.
 func referenceAccess(o *state.Organization, s *directory.AccessSettings, user *directory.User, now directory.Time) accessSpec {
 	found := accessSpec{roles: make(map[directory.RoleID]bool), teams: make(map[directory.TeamID]teamMembership)}
 	if !user.Active {
@@ -116,7 +117,8 @@ func groupCreatesTeam(s *directory.AccessSettings, group *directory.Group) bool 
 	return passes && s.Mode == directory.AccessAuto && !s.Waiting
 }
 
-// teamsBySettings names the teams that there are: those that are kept, and those that groups make.
+// teamsBySettings returns the names, by ID, of all teams that exist under the given settings: stored teams and teams
+// derived from groups.
 func teamsBySettings(o *state.Organization, s *directory.AccessSettings) map[directory.TeamID]string {
 	teams := make(map[directory.TeamID]string)
 	for stored := range o.StoredTeamsFromName("") {
@@ -134,7 +136,7 @@ func teamsByScan(o *state.Organization) map[directory.TeamID]string {
 	return teamsBySettings(o, o.Rules().Settings())
 }
 
-// withoutReasons is what Derive says as a spec.
+// withoutReasons converts the result of directory.Derive to an accessSpec.
 func withoutReasons(a directory.Access) accessSpec {
 	found := accessSpec{a.Role, make(map[directory.RoleID]bool), make(map[directory.TeamID]teamMembership)}
 	for _, role := range a.Roles {
@@ -146,7 +148,7 @@ func withoutReasons(a directory.Access) accessSpec {
 	return found
 }
 
-// deriveAllAccess derives what all people of an organization may do.
+// deriveAllAccess returns the access of every user in an organization.
 func deriveAllAccess(o *state.Organization, now directory.Time) map[directory.ResourceID]accessSpec {
 	all := make(map[directory.ResourceID]accessSpec)
 	for user := range o.AllUsers() {
@@ -174,7 +176,7 @@ func TestDerive_matchesReferenceImplementation(t *testing.T) {
 	})
 }
 
-// A preview tells what is seen after the settings were applied and people converted, whatever the size of its pages.
+// For every page size, a preview matches the actual result of applying the settings and converting users.
 func TestCompare_matchesAppliedChange(t *testing.T) {
 	checkProperty(t, func(w *randomOrg) {
 		o, next := w.organization(), w.randomPutAccess()
@@ -213,7 +215,8 @@ func userIDsInPage(page []access.UserDifference) (ids []directory.ResourceID) {
 	return ids
 }
 
-// referenceDifference is the difference between two moments of an organization with the same people.
+// referenceDifference computes by brute force the difference between two states of an organization that have the same
+// users.
 func referenceDifference(before, after *state.Organization, now directory.Time) (d access.Difference) {
 	accessBefore, accessAfter := deriveAllAccess(before, now), deriveAllAccess(after, now)
 	old, current := teamsByScan(before), teamsByScan(after)
@@ -330,7 +333,7 @@ func TestPutAccess_preservesManualGrants(t *testing.T) {
 	})
 }
 
-// Commands about different people give the same in either order.
+// Commands about different users have the same result in either order.
 func TestCommands_commuteForDifferentUsers(t *testing.T) {
 	checkProperty(t, func(w *randomOrg) {
 		for range 10 {
@@ -341,7 +344,7 @@ func TestCommands_commuteForDifferentUsers(t *testing.T) {
 			a, b := w.randomUserCommand(one), w.randomUserCommand(other)
 			first, second := dryRunAll(w.FSM.View(), a, b), dryRunAll(w.FSM.View(), b, a)
 			if first == nil || second == nil {
-				continue // one of them is refused, perhaps because of the other
+				continue // one command was rejected, possibly because of the other
 			}
 			w.wantEqual(fmt.Sprintf("%+v and %+v", a, b), deriveAllAccess(first, w.now()), deriveAllAccess(second, w.now()))
 		}
@@ -360,7 +363,7 @@ func TestMembers_matchesFullScan(t *testing.T) {
 			}
 			var got []directory.ResourceID
 			after := directory.Number(0)
-			for more := true; more; { // one by one, as on pages
+			for more := true; more; { // simulate pages of one member
 				more = false
 				for user := range access.Members(o, id, after, w.now()) {
 					got, after, more = append(got, user.ID), user.Number, true
@@ -384,7 +387,7 @@ func TestMembers_matchesFullScan(t *testing.T) {
 	})
 }
 
-// A search by role finds everybody who has it, also by a place in a group that was restored.
+// A search by role finds every user who has the role, including through a restored group membership.
 func TestFilter_matchesFullScan(t *testing.T) {
 	checkProperty(t, func(w *randomOrg) {
 		for loss := range w.organization().Losses() {

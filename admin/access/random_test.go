@@ -13,7 +13,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// randomOrg is an organization that grows at random, over names so few that everything meets. The same seed makes the same one.
+// randomOrg is an organization that changes at random. It uses so few distinct names that collisions are frequent. The
+// same seed always produces the same history.
 type randomOrg struct {
 	*story
 	*rand.Rand
@@ -22,14 +23,15 @@ type randomOrg struct {
 func newRandomOrg(t *testing.T, seed uint64) *randomOrg {
 	w := &randomOrg{newStory(t, command.FourthLevel), rand.New(rand.NewPCG(seed, 3))}
 	for i := range 12 {
-		w.createUser(fmt.Sprint("person", i), directory.Source(1+w.IntN(20)/14)) // some were invited
+		w.createUser(fmt.Sprint("person", i), directory.Source(1+w.IntN(20)/14)) // mostly SCIM users, some invited
 	}
 	w.createUser("person12", directory.SourceJIT)
 	w.applyRandomCommands(40)
 	return w
 }
 
-// applyRandomCommands does some things; refusals are a part of life.
+// applyRandomCommands proposes n random commands, occasionally changing the mappings or advancing the clock. Some of
+// the commands are expected to be rejected.
 func (w *randomOrg) applyRandomCommands(n int) {
 	for range n {
 		w.propose(w.randomCommand())
@@ -58,7 +60,7 @@ func (w *randomOrg) randomUser() directory.ResourceID {
 	return directory.ResourceID(fmt.Sprint("person", w.IntN(13)))
 }
 
-// randomRole is one that people may have in the organization, or in a team.
+// randomRole returns a team role, or an organization role if team is empty.
 func (w *randomOrg) randomRole(team directory.TeamID) directory.RoleID {
 	if team != "" {
 		return oneOf(w, directory.RoleMember, directory.RoleAdministrator)
@@ -88,7 +90,7 @@ func (w *randomOrg) randomGroupFields() command.GroupFields {
 	return command.GroupFields{DisplayName: name, DisplayNameKey: directory.Fold(name), ExternalID: fmt.Sprint("ext", w.IntN(9))}
 }
 
-// randomCommand makes a command that changes what is known of people, groups and teams.
+// randomCommand returns a command that changes users, groups or teams.
 func (w *randomOrg) randomCommand() command.Payload {
 	switch n := w.IntN(40); {
 	case n < 6:
@@ -116,7 +118,7 @@ func (w *randomOrg) randomCommand() command.Payload {
 	}
 }
 
-// randomUserCommand makes a command that is about one person only.
+// randomUserCommand returns a command that affects only the given user.
 func (w *randomOrg) randomUserCommand(id directory.ResourceID) command.Payload {
 	switch w.IntN(8) {
 	case 0:
@@ -140,7 +142,7 @@ func (w *randomOrg) randomUserCommand(id directory.ResourceID) command.Payload {
 func (w *randomOrg) randomPutAccess() *command.PutAccess {
 	current := w.organization().Rules().Settings()
 	next := directory.AccessSettings{
-		Mode: directory.AccessMode(w.IntN(2)), Waiting: w.IntN(10) == 0, OwnerByGroup: true, //nolint:gosec // small
+		Mode: directory.AccessMode(w.IntN(2)), Waiting: w.IntN(10) == 0, OwnerByGroup: true,
 		Auto:   directory.AccessRules{DefaultRole: oneOf(w, "", "", directory.RoleAdministrator), TeamRole: oneOf(w, "", directory.RoleAdministrator)},
 		Manual: directory.AccessRules{DefaultRole: oneOf(w, "", "", directory.RoleMember)},
 	}
@@ -165,7 +167,8 @@ func (w *randomOrg) randomPutAccess() *command.PutAccess {
 	return &command.PutAccess{ExpectVersion: current.Version, Settings: next}
 }
 
-// dryRunAll applies commands to a copy of a view and returns its organization; nil where one is refused.
+// dryRunAll applies commands to a copy of a view and returns the resulting organization, or nil if a command is
+// rejected.
 func dryRunAll(v *state.View, commands ...command.Payload) *state.Organization {
 	for _, p := range commands {
 		result, next := fsm.DryRun(v, command.Command{Organization: acme, Payload: p})

@@ -7,11 +7,12 @@ import (
 	"domicile/fsm/command"
 )
 
-// scenarios are the rules by which people get teams and roles, as an administrator would tell them. Ada, Bob and Cleo come from the identity
-// provider, Dan was invited, and Rita is the root user. What follows names those who have more than everybody.
+// scenarios describes the rules by which users get teams and roles, in an administrator's words. Ada, Bob and Cleo are
+// provisioned by the identity provider, Dan was invited, and Rita is the root user. The expected result lists only the
+// users whose access differs from the default.
 var scenarios = []struct {
 	rule  string
-	steps string // one sentence a line, see sentences
+	steps string // one sentence per line, in the grammar of story_test.go
 	want  string
 }{
 	{"every group makes a team of its name", `
@@ -294,7 +295,7 @@ func TestScenarios(t *testing.T) {
 	}
 }
 
-// Nothing changes for anybody when the fourth level comes.
+// Upgrading the ledger to level 4 does not change any user's access.
 func TestScenarios_upgradePreservesAccess(t *testing.T) {
 	const steps = `
 		the provider makes group Sales of Ada and Bob and Dan

@@ -7,19 +7,19 @@ import (
 	"domicile/fsm/directory"
 )
 
-// Service runs the console's operations about teams, roles and what groups lead to. It is safe for concurrent use. Its errors are
-// *directory.Error.
+// Service implements the API operations for teams, roles and group mappings. It is safe for concurrent use. Its errors
+// have the type *directory.Error.
 type Service struct {
 	ledger.Ledger
 	newID        func() string
 	clock        func() time.Time
-	memberCounts memberCountCache // of teams
+	memberCounts memberCountCache
 }
 
-// New returns a Service.
+// New returns a Service that uses newID to generate team IDs and clock to read the current time.
 func New(client ledger.Ledger, newID func() string, clock func() time.Time) *Service {
 	return &Service{Ledger: client, newID: newID, clock: clock}
 }
 
-// now is the time by which access that has an end is judged.
+// now returns the time against which the expiry of access is checked.
 func (s *Service) now() directory.Time { return directory.Time(s.clock().UnixMicro()) }

@@ -14,20 +14,20 @@ import (
 	"domicile/internal/collections"
 )
 
-// GetSettings returns how groups lead to teams and roles. Errors: KindNotFound.
+// GetSettings returns an organization's group mappings.
 func (s *Service) GetSettings(_ context.Context, _ api.Call, o *state.Organization, _ api.None) (api.Access, error) {
 	return toAPIAccessSettings(o, o.Rules().Settings()), nil
 }
 
-// ListVersions returns the earlier rules, newest first. Errors: KindNotFound.
+// ListVersions returns the previous versions of the group mappings, newest first.
 func (s *Service) ListVersions(_ context.Context, _ api.Call, o *state.Organization, _ api.None) (api.AccessVersions, error) {
 	before := slices.Clone(o.AccessHistory())
 	slices.Reverse(before)
 	return api.AccessVersions{Versions: collections.Map(before, func(settings *directory.AccessSettings) api.Access { return toAPIAccessSettings(o, settings) })}, nil
 }
 
-// PutSettings puts other rules in force, as far as they change what their preview said. Errors: as for PreviewSettings, and KindConflict, an
-// *api.StalePreviewError, where they would change something else by now; KindStale where the version that was read is not the present one.
+// PutSettings applies new group mappings, provided that their effect still matches the preview. Otherwise, it returns
+// an *api.StalePreviewError of KindConflict. The error is KindStale if the request has a version that is not current.
 func (s *Service) PutSettings(ctx context.Context, call api.Call, in api.AccessChange) (out api.Access, err error) {
 	var staleErr error
 	err = ledger.RetryIfStale(func() error {
@@ -66,7 +66,8 @@ func (s *Service) PutSettings(ctx context.Context, call api.Call, in api.AccessC
 	return out, cmp.Or(err, staleErr)
 }
 
-// checkDefaultRoleConfirmed wants the new default role in words where everybody would be more than before.
+// checkDefaultRoleConfirmed returns an error if a change raises the default role of all users and the caller has not
+// confirmed it by naming the new role.
 func checkDefaultRoleConfirmed(current, next *directory.AccessSettings, confirm string) error {
 	role := next.ActiveRules().DefaultRole
 	if role.Rank() <= max(current.ActiveRules().DefaultRole.Rank(), directory.RoleMember.Rank()) || confirm == string(role) {
@@ -75,7 +76,8 @@ func checkDefaultRoleConfirmed(current, next *directory.AccessSettings, confirm 
 	return directory.Errorf(directory.KindInvalid, "confirm", "everybody would be an %s: if that is meant, confirm must be %q", role, role)
 }
 
-// mappingChange is a change of rules, and what it was chosen about.
+// mappingChange is a requested change of the group mappings, with the view and organization against which it was
+// resolved.
 type mappingChange struct {
 	view   *state.View
 	o      *state.Organization
@@ -86,7 +88,7 @@ func (c *mappingChange) isNoop() bool {
 	return len(c.change.Convert) == 0 && c.change.Settings.Equivalent(c.o.Rules().Settings())
 }
 
-// parseMappingChange reads rules that a person wrote, in which groups and teams may be named.
+// parseMappingChange validates the requested group mappings and resolves the names of groups and teams in them to IDs.
 func (s *Service) parseMappingChange(ctx context.Context, call api.Call, in *api.AccessFields, convert []string) (*mappingChange, error) {
 	view, o, err := s.Read(ctx, call)
 	if err != nil {
@@ -117,7 +119,7 @@ func (s *Service) parseMappingChange(ctx context.Context, call api.Call, in *api
 	}}, nil
 }
 
-// nameResolver finds what people call groups and teams. The first that it does not find is its error.
+// nameResolver resolves the group and team names in a request. It stores the first error in err.
 type nameResolver struct {
 	view    *state.View
 	o       *state.Organization
@@ -132,9 +134,10 @@ func (n *nameResolver) fail(field, format string, args ...any) {
 	}
 }
 
-// failLookup refuses a name that nothing has, or more than one.
+// failLookup records an error for a name that has no match or several. missing and ambiguous are the error formats for
+// the two cases.
 func (n *nameResolver) failLookup(field, name string, found int, missing, ambiguous string) {
-	const maxNameLength = 128 // bytes that are repeated
+	const maxNameLength = 128 // bytes of the name to include in the error
 	if found == 0 {
 		n.fail(field, missing, directory.Truncate(name, maxNameLength))
 	} else {
@@ -165,7 +168,7 @@ func (n *nameResolver) resolveTeamMappings(field string, list []api.GroupTeam) [
 	return removeDuplicates(mappings)
 }
 
-// removeDuplicates removes duplicates from a list.
+// removeDuplicates removes duplicates from a list in place, preserving the order.
 func removeDuplicates[T comparable](list []T) []T {
 	seen := make(map[T]bool, len(list))
 	return slices.DeleteFunc(list, func(item T) bool {
@@ -175,14 +178,15 @@ func removeDuplicates[T comparable](list []T) []T {
 	})
 }
 
-// checkNameMatches refuses a name beside an id, or another name, that something does not have: people edit the name, and the id would count.
+// checkNameMatches records an error if a mapping includes a name that differs from the actual name of the group or team
+// that it refers to. Otherwise, a user who edits only the name would not notice that the ID takes precedence.
 func (n *nameResolver) checkNameMatches(field, kind, id, givenName, name string) {
 	if name != "" && givenName != "" && directory.Fold(strings.TrimSpace(givenName)) != directory.Fold(strings.TrimSpace(name)) {
 		n.fail(field, "%s %s is called %q, and %q stands beside it: correct that name, or give it in place of the id", kind, directory.Truncate(id, 128), name, directory.Truncate(givenName, 128))
 	}
 }
 
-// resolveGroup finds the group that a rule means, and wants the name beside it to be the group's.
+// resolveGroup returns the group that a mapping refers to, and checks that givenName, if set, is that group's name.
 func (n *nameResolver) resolveGroup(field, name, givenName string) directory.ResourceID {
 	origin := n.lookupGroup(field, name)
 	if origin != "" {
@@ -191,8 +195,8 @@ func (n *nameResolver) resolveGroup(field, name, givenName string) directory.Res
 	return origin
 }
 
-// lookupGroup finds a group by id, by the id that mappings have, or by a name that only one has. One that mappings have stays while its group
-// is gone.
+// lookupGroup returns the origin ID of a group, given the group's ID, origin ID or unique name. An ID that the current
+// mappings use is accepted even if its group has been deleted.
 func (n *nameResolver) lookupGroup(field, name string) directory.ResourceID {
 	id := directory.ResourceID(name)
 	if group, ok := n.o.Group(id); ok {

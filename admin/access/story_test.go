@@ -18,15 +18,15 @@ import (
 
 const acme directory.OrganizationID = "acme"
 
-// story is an organization whose ledger is written in the sentences of a scenario.
+// story is a test organization that is changed by running the sentences of a scenario.
 type story struct {
 	*testing.T
 	*fsmtest.Ledger
-	idCount int                         // ids that were given out
-	teams   map[string]directory.TeamID // first team of each name
+	idCount int                         // number of IDs generated so far
+	teams   map[string]directory.TeamID // ID of the first team that had each name
 }
 
-// newStory has Ada, Bob and Cleo, whom the provider brought, Dan, who was invited, and Rita, the root user.
+// newStory creates an organization with the SCIM users Ada, Bob and Cleo, the invited user Dan, and the root user Rita.
 func newStory(t *testing.T, level uint64) *story {
 	s := &story{T: t, Ledger: fsmtest.New(t, state.Identity{Region: "eu", Cluster: "cluster-1"}, level), teams: make(map[string]directory.TeamID)}
 	s.Stop(time.Date(2026, 12, 1, 9, 0, 0, 0, time.UTC))
@@ -50,7 +50,7 @@ func newUserFields(name string, active bool) command.UserFields {
 	return command.UserFields{Active: active, UserName: name, UserNameKey: directory.Fold(name), Attributes: "{}"}
 }
 
-// sentences are what may happen in a scenario. What is in parentheses is given to the function.
+// sentences lists the steps that a scenario can contain. The capture groups of each pattern are passed to its function.
 var sentences = []struct {
 	pattern string
 	do      func(s *story, args ...string)
@@ -174,7 +174,7 @@ var sentences = []struct {
 	}},
 }
 
-// runSentence does what a sentence says.
+// runSentence runs the step whose pattern matches the sentence.
 func (s *story) runSentence(sentence string) {
 	s.Helper()
 	for _, step := range sentences {
@@ -191,7 +191,7 @@ func (s *story) runSentence(sentence string) {
 	s.Fatalf("what does %q mean?", sentence)
 }
 
-// wantRejected wants a refusal that says why.
+// wantRejected checks that the ledger rejects the command with an error that contains reason.
 func (s *story) wantRejected(p command.Payload, reason string) {
 	s.Helper()
 	_, err := s.Propose(s.Context(), command.Command{Organization: acme, Payload: p})
@@ -264,7 +264,7 @@ func (s *story) putGrant(grant command.Grant) {
 	s.MustApply(acme, &command.ChangeGrants{Put: []command.Grant{grant}})
 }
 
-// updateSettings changes the present settings.
+// updateSettings applies change to the current access settings and stores the result.
 func (s *story) updateSettings(change func(*directory.AccessSettings)) {
 	next := *s.organization().Rules().Settings()
 	version := next.Version
@@ -277,7 +277,8 @@ func (s *story) organization() *state.Organization {
 	return o
 }
 
-// describeAccess tells in words what everybody may do beyond being a member of the organization.
+// describeAccess returns a summary of each user's roles and teams. It omits users who are only ordinary members of the
+// organization.
 func (s *story) describeAccess() string {
 	var all []string
 	for user := range s.organization().AllUsers() {

@@ -11,15 +11,15 @@ import (
 	"domicile/internal/api"
 )
 
-// groupNames finds what the groups of rules are called, and those that are gone were.
+// groupNames looks up the names of mapped groups, including deleted ones.
 type groupNames struct {
 	o       *state.Organization
-	deleted map[directory.ResourceID]*directory.Group // made when the first is asked for
+	deleted map[directory.ResourceID]*directory.Group // built on first use
 }
 
-// mappedGroup is the group of a rule.
+// mappedGroup describes the group that a mapping refers to.
 type mappedGroup struct {
-	name string // empty: not known any more
+	name string // empty if no longer known
 	api.GroupState
 }
 
@@ -30,7 +30,7 @@ func (n *groupNames) lookup(origin directory.ResourceID) mappedGroup {
 	}
 	if n.deleted == nil {
 		n.deleted = make(map[directory.ResourceID]*directory.Group)
-		for former := range n.o.FormerGroups() { // the last of those that had the same place
+		for former := range n.o.FormerGroups() { // of several groups with the same origin, the last one wins
 			n.deleted[former.Group.Origin()] = &former.Group
 		}
 	}
@@ -41,7 +41,8 @@ func (n *groupNames) lookup(origin directory.ResourceID) mappedGroup {
 	return mappedGroup{group.DisplayName, n.state(group, false)}
 }
 
-// state reports whether a group is gone, and if so, the one group that has its name now.
+// state reports whether a group was deleted. If it was, and exactly one provisioned group now has its name, the result
+// includes that group's ID.
 func (n *groupNames) state(group *directory.Group, exists bool) api.GroupState {
 	if exists {
 		return api.GroupState{}
@@ -58,8 +59,9 @@ func (n *groupNames) state(group *directory.Group, exists bool) api.GroupState {
 	return api.GroupState{Gone: true, Now: string(found[0].ID)}
 }
 
-// TakeOver puts groups in the place that others of their names, which are gone, have in the rules of both modes. Errors: KindNotFound;
-// KindInvalid for a group that is not gone, and for one without a successor; KindForbidden for more than the caller has.
+// TakeOver replaces deleted groups in the mappings of both modes with the new groups that have the same names. The
+// error is KindInvalid if a requested group was not deleted or has no successor, and KindForbidden if the caller may
+// not make the resulting change.
 func (s *Service) TakeOver(ctx context.Context, call api.Call, in api.TakeOver) (out api.Access, err error) {
 	err = s.Change(ctx, call, func(_ *state.View, o *state.Organization) error {
 		current := o.Rules().Settings()
@@ -82,7 +84,8 @@ func (s *Service) TakeOver(ctx context.Context, call api.Call, in api.TakeOver) 
 	return out, err
 }
 
-// replaceDeletedGroups returns settings in which the groups that have the names of gone ones now stand in their places.
+// replaceDeletedGroups returns a copy of the settings in which each requested deleted group is replaced by the group
+// that now has its name. If requested is empty, it replaces all deleted groups that have a successor.
 func replaceDeletedGroups(o *state.Organization, current *directory.AccessSettings, requested []string) (*directory.AccessSettings, error) {
 	names, used := groupNames{o: o}, make([]bool, len(requested))
 	isRequested := func(origin directory.ResourceID, group *mappedGroup) bool {

@@ -10,20 +10,20 @@ import (
 	"domicile/internal/collections"
 )
 
-// Team is an existing team: a group makes it, or it is kept, or both.
+// Team is an existing team. It is derived from a group, stored in the ledger, or both.
 type Team struct {
 	ID directory.TeamID
 	directory.TeamFields
-	Key              string           // folded name, by which teams are ordered, and then by id
-	Group            *directory.Group // that makes it; nil: none does
-	Stored           *directory.Team  // nil: it has nothing that was made by hand
+	Key              string           // case-folded name; teams are sorted by Key, then by ID
+	Group            *directory.Group // the group that the team is derived from, or nil
+	Stored           *directory.Team  // nil if the team has no manually created data
 	HasDuplicateName bool             // another team has the same name
 }
 
-// compareTeams orders teams as lists have them.
+// compareTeams orders teams by case-folded name and then by ID.
 func compareTeams(a, b *Team) int { return cmp.Or(cmp.Compare(a.Key, b.Key), cmp.Compare(a.ID, b.ID)) }
 
-// FindTeam finds a team.
+// FindTeam returns the team with the given ID and reports whether it exists.
 func FindTeam(o *state.Organization, id directory.TeamID) (Team, bool) {
 	if group, ok := findSourceGroup(o, id); ok {
 		return markDuplicateName(o, teamFromGroup(o, group, id)), true
@@ -54,10 +54,11 @@ func teamFromStored(stored *directory.Team) Team {
 	return Team{ID: stored.ID, TeamFields: stored.TeamFields, Key: stored.NameKey, Stored: stored}
 }
 
-// Teams iterates over the teams by name and id, from the first whose folded name is not before key.
+// Teams returns an iterator over the teams, sorted by name and ID. It starts at the first team whose case-folded name
+// is greater than or equal to key.
 func Teams(o *state.Organization, key string) iter.Seq[Team] {
 	return func(yield func(Team) bool) {
-		var same []Team // of one name
+		var same []Team // consecutive teams with the same name
 		flush := func() bool {
 			slices.SortFunc(same, func(a, b Team) int { return compareTeams(&a, &b) })
 			for _, team := range same {
@@ -79,7 +80,8 @@ func Teams(o *state.Organization, key string) iter.Seq[Team] {
 	}
 }
 
-// mergeTeams merges the teams that groups make with those that are kept, by folded name.
+// mergeTeams returns an iterator over both group-derived and stored teams, sorted by case-folded name and starting at
+// key.
 func mergeTeams(o *state.Organization, key string) iter.Seq[Team] {
 	return func(yield func(Team) bool) {
 		next, stop := iter.Pull(storedOnlyTeams(o, key))
@@ -107,7 +109,7 @@ func mergeTeams(o *state.Organization, key string) iter.Seq[Team] {
 	}
 }
 
-// storedOnlyTeams iterates over the kept teams that no group makes.
+// storedOnlyTeams returns an iterator over the stored teams that are not derived from a group.
 func storedOnlyTeams(o *state.Organization, key string) iter.Seq[Team] {
 	return collections.MapSeq(collections.Filter(o.StoredTeamsFromName(key), func(stored *directory.Team) bool {
 		_, derived := findSourceGroup(o, stored.ID)
@@ -115,7 +117,7 @@ func storedOnlyTeams(o *state.Organization, key string) iter.Seq[Team] {
 	}), teamFromStored)
 }
 
-// findSourceGroup finds the group that makes a team now.
+// findSourceGroup returns the group from which a team is currently derived.
 func findSourceGroup(o *state.Organization, id directory.TeamID) (group *directory.Group, ok bool) {
 	if group, ok = o.GroupOfTeam(id); ok {
 		_, ok = o.Rules().TeamOf(group)

@@ -22,7 +22,7 @@ func (s *Service) toAPITeam(o *state.Organization, team *Team) api.Team {
 	return out
 }
 
-// toAPITeamSummary is showTeam without a look at the members.
+// toAPITeamSummary is like toAPITeam, but does not count the members.
 func toAPITeamSummary(o *state.Organization, team *Team) api.Team {
 	out := api.Team{ID: string(team.ID), TeamFields: api.TeamFields(team.TeamFields), Source: "hand", Twin: team.HasDuplicateName}
 	out.ReferenceID = o.ReferenceID(directory.ReferenceTeam, string(team.ID))
@@ -32,7 +32,7 @@ func toAPITeamSummary(o *state.Organization, team *Team) api.Team {
 	return out
 }
 
-// ListTeams returns a page of teams, by name. Errors: KindInvalid, KindNotFound.
+// ListTeams returns a page of teams, sorted by name.
 func (s *Service) ListTeams(ctx context.Context, call api.Call, in api.TeamQuery) (api.Teams, error) {
 	size, after, err := paging.Parse(in.Paging)
 	if err != nil {
@@ -64,7 +64,8 @@ func (s *Service) ListTeams(ctx context.Context, call api.Call, in api.TeamQuery
 	})}, nil
 }
 
-// candidateTeams are the teams from a folded name on, or the one with a reference id.
+// candidateTeams returns the team with the given reference ID or, if reference is nil, all teams starting at the
+// case-folded name from.
 func candidateTeams(o *state.Organization, from string, reference *string) iter.Seq[Team] {
 	if reference == nil {
 		return Teams(o, from)
@@ -77,7 +78,8 @@ func candidateTeams(o *state.Organization, from string, reference *string) iter.
 	}
 }
 
-// findManagedTeam finds the team that an operation is about, for those who may manage it: administrators of the organization, and its own.
+// findManagedTeam returns the team that a call refers to. The error is KindForbidden unless the caller is an
+// administrator of the organization or of that team.
 func (s *Service) findManagedTeam(ctx context.Context, call api.Call) (*state.Organization, Team, error) {
 	o, err := s.Organization(ctx, call)
 	if err != nil {
@@ -94,7 +96,7 @@ func (s *Service) findManagedTeam(ctx context.Context, call api.Call) (*state.Or
 	return o, team, nil
 }
 
-// isTeamAdministrator reports whether somebody is an administrator of a team.
+// isTeamAdministrator reports whether a user is an administrator of a team.
 func (s *Service) isTeamAdministrator(o *state.Organization, userID string, id directory.TeamID) bool {
 	user, ok := o.User(directory.ResourceID(userID))
 	return ok && slices.ContainsFunc(o.Access(user, s.now()).Teams, func(t directory.TeamAccess) bool {
@@ -102,7 +104,7 @@ func (s *Service) isTeamAdministrator(o *state.Organization, userID string, id d
 	})
 }
 
-// GetTeam finds a team. Errors: KindNotFound, KindForbidden.
+// GetTeam returns a team. The caller must be an administrator of the organization or of the team.
 func (s *Service) GetTeam(ctx context.Context, call api.Call, _ api.None) (api.Team, error) {
 	o, team, err := s.findManagedTeam(ctx, call)
 	if err != nil {
@@ -111,13 +113,15 @@ func (s *Service) GetTeam(ctx context.Context, call api.Call, _ api.None) (api.T
 	return s.toAPITeam(o, &team), nil
 }
 
-// CreateTeam makes a team by hand. Errors: KindInvalid with the field, KindConflict where another one has the name, KindTooLarge.
+// CreateTeam creates a team manually. The error is KindConflict if another team has the same name, and KindTooLarge if
+// there are too many teams.
 func (s *Service) CreateTeam(ctx context.Context, call api.Call, in api.TeamFields) (api.Team, error) {
 	id := directory.TeamID(strings.ReplaceAll(s.newID(), "-", ""))
 	return s.putTeam(ctx, call, id, 0, &in)
 }
 
-// UpdateTeam renames a team. Errors: as for CreateTeam; KindForbidden where a group names it.
+// UpdateTeam renames a team. In addition to the errors of CreateTeam, it returns KindForbidden if the team takes its
+// name from a group.
 func (s *Service) UpdateTeam(ctx context.Context, call api.Call, in api.Patch[api.TeamFields]) (out api.Team, err error) {
 	err = ledger.RetryIfStale(func() error {
 		_, team, err := s.findManagedTeam(ctx, call)
@@ -147,18 +151,18 @@ func (s *Service) putTeam(ctx context.Context, call api.Call, id directory.TeamI
 	if _, err := s.Propose(ctx, call, &command.PutTeam{ID: id, ExpectVersion: version, TeamFields: next.TeamFields, NameKey: next.NameKey}); err != nil {
 		return api.Team{}, err
 	}
-	call.ID, call.Authority = string(id), api.Operator // a caller who may create it may read it
+	call.ID, call.Authority = string(id), api.Operator // a caller who may write the team may also read it
 	return s.GetTeam(ctx, call, api.None{})
 }
 
-// DeleteTeam removes a team that was made by hand. Errors: KindNotFound, KindForbidden where a group makes it, KindConflict while groups
-// lead to it.
+// DeleteTeam deletes a manually created team. The error is KindForbidden if the team is derived from a group, and
+// KindConflict if a group mapping refers to it.
 func (s *Service) DeleteTeam(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
 	_, err := s.Propose(ctx, call, &command.DeleteTeam{ID: directory.TeamID(call.ID)})
 	return api.None{}, err
 }
 
-// ListMembers returns a page of the people in a team, and why each is there. Errors: KindInvalid, KindNotFound, KindForbidden.
+// ListMembers returns a page of a team's members, with the reasons for each membership.
 func (s *Service) ListMembers(ctx context.Context, call api.Call, in api.Paging) (api.TeamMembers, error) {
 	size, number, err := paging.ParseNumber(in)
 	if err != nil {
@@ -182,9 +186,9 @@ func (s *Service) ListMembers(ctx context.Context, call api.Call, in api.Paging)
 	})}, nil
 }
 
-// PutMember makes a person a member of a team, or changes the member's role. The request names the person by id or by address: an
-// administrator of one team cannot list people to find an id. Errors: KindInvalid with the field, KindNotFound, KindForbidden, KindConflict for an override
-// of a role that does not exist.
+// PutMember adds a user to a team or changes the member's role. The request can identify the user by ID or by email
+// address, because a team administrator cannot list users to find an ID. The error is KindConflict if the request
+// overrides the role of a user who is not in the team.
 func (s *Service) PutMember(ctx context.Context, call api.Call, in api.Given) (api.UserAccess, error) {
 	o, _, err := s.findManagedTeam(ctx, call)
 	if err != nil {
@@ -198,7 +202,8 @@ func (s *Service) PutMember(ctx context.Context, call api.Call, in api.Given) (a
 	return s.changeGrants(ctx, call, call.ChildID, &command.ChangeGrants{Put: []command.Grant{grant}})
 }
 
-// resolveUserID finds the id of somebody who is called by user name, or by an address that nobody else has.
+// resolveUserID returns the ID of the user with the given ID, userName or unique email address. If there is no such
+// user, it returns name unchanged.
 func resolveUserID(o *state.Organization, name string) string {
 	if _, ok := o.User(directory.ResourceID(name)); ok {
 		return name
@@ -213,8 +218,8 @@ func resolveUserID(o *state.Organization, name string) string {
 	return name
 }
 
-// RemoveMember takes away what somebody was given in a team by hand. Errors: KindNotFound, KindForbidden; KindConflict where groups keep
-// the person in the team.
+// RemoveMember removes a user's manual membership and role override in a team. The error is KindConflict if the user
+// remains in the team through a group.
 func (s *Service) RemoveMember(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
 	o, team, err := s.findManagedTeam(ctx, call)
 	if err != nil {

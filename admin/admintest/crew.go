@@ -10,14 +10,15 @@ import (
 	"domicile/fsm/state"
 )
 
-// FakeCluster is a console.Operator without a cluster: its nodes are names in a list. Its backups are not encrypted.
+// FakeCluster implements admin.Operator with a list of node names instead of a real cluster. Its backups are not
+// encrypted.
 type FakeCluster struct {
 	mu      sync.Mutex
 	members []directory.Member // guarded by mu
 	err     error              // guarded by mu
 }
 
-// NewFakeCluster makes a crew of voters; the first leads and is the node that is asked.
+// NewFakeCluster returns a cluster in which all nodes are voters. The first node is the leader and also the local node.
 func NewFakeCluster(names ...string) *FakeCluster {
 	c := new(FakeCluster)
 	for i, name := range names {
@@ -28,14 +29,14 @@ func NewFakeCluster(names ...string) *FakeCluster {
 	return c
 }
 
-// Fail makes everything but Members answer with an error; nil ends it.
+// Fail makes leadership transfers, node removals and backups return err. Pass nil to make them succeed again.
 func (c *FakeCluster) Fail(err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.err = err
 }
 
-// Survey implements console.Operator: everybody is up.
+// Survey implements admin.Operator. It reports every node as up.
 func (c *FakeCluster) Survey(context.Context) []directory.Member {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -46,14 +47,14 @@ func (c *FakeCluster) Survey(context.Context) []directory.Member {
 	return members
 }
 
-// SetDivergence sets what a member reports about its data.
+// SetDivergence sets the divergence state that the named node reports.
 func (c *FakeCluster) SetDivergence(name string, divergence directory.Divergence) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.members[slices.IndexFunc(c.members, func(m directory.Member) bool { return m.Node == name })].Divergence = divergence
 }
 
-// Keep implements console.Operator: the other members that differ are excluded.
+// Keep implements admin.Operator. It clears the divergence of the given node and excludes all other diverged nodes.
 func (c *FakeCluster) Keep(_ context.Context, id, _ string) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -73,7 +74,7 @@ func (c *FakeCluster) Keep(_ context.Context, id, _ string) error {
 	return nil
 }
 
-// HandOver implements console.Operator: unless one is named, the next in the list leads.
+// HandOver implements admin.Operator. If to is empty, the next node in the list becomes the leader.
 func (c *FakeCluster) HandOver(_ context.Context, to string) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -96,7 +97,7 @@ func (c *FakeCluster) HandOver(_ context.Context, to string) error {
 	return nil
 }
 
-// Remove implements console.Operator.
+// Remove implements admin.Operator.
 func (c *FakeCluster) Remove(_ context.Context, id, _ string) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -114,7 +115,7 @@ func (c *FakeCluster) Remove(_ context.Context, id, _ string) error {
 	return nil
 }
 
-// Backup implements console.Operator. An injected error occurs halfway through.
+// Backup implements admin.Operator. An error set with Fail is returned after the snapshot has been written.
 func (c *FakeCluster) Backup(w io.Writer, view *state.View) error {
 	if err := view.Snapshot(w); err != nil {
 		return err
@@ -124,10 +125,10 @@ func (c *FakeCluster) Backup(w io.Writer, view *state.View) error {
 	return c.err
 }
 
-// Describe implements console.Operator: a crew has nothing to report.
+// Describe implements admin.Operator. It returns an empty JSON object.
 func (c *FakeCluster) Describe(context.Context, directory.Member, int) ([]byte, error) {
 	return []byte("{}"), nil
 }
 
-// Sign implements console.Operator: a crew has no certificate, so its texts stay as they are.
+// Sign implements admin.Operator. The fake cluster has no certificate, so it returns text unchanged.
 func (c *FakeCluster) Sign(text []byte) ([]byte, error) { return text, nil }

@@ -1,4 +1,4 @@
-// Package admintest gives tests of the console, of the API above it and of its clients a whole ledger in memory and an
-// issuer on loopback.
-// It never replicates, forwards or persists anything: for that, tests use clustertest.
+// Package admintest provides an in-memory ledger, a fake cluster and an OpenID provider on loopback, for tests of the
+// admin services, the HTTP API and its clients. It never replicates, forwards or persists anything; use clustertest for
+// that.
 package admintest

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// Issuer is an OpenID provider that has a discovery document and nothing else.
+// Issuer is a fake OpenID provider that serves only a discovery document.
 type Issuer struct {
 	URL string
 
@@ -18,7 +18,7 @@ type Issuer struct {
 	requests int            // guarded by mu
 }
 
-// NewIssuer starts an issuer on loopback; it ends with the test.
+// NewIssuer starts an issuer on loopback and stops it when the test ends.
 func NewIssuer(t testing.TB) *Issuer {
 	i := new(Issuer)
 	server := httptest.NewServer(http.HandlerFunc(i.serve))
@@ -31,7 +31,7 @@ func NewIssuer(t testing.TB) *Issuer {
 	return i
 }
 
-// Set changes one member of the document; nil removes it.
+// Set sets a field of the discovery document. A nil value removes the field.
 func (i *Issuer) Set(field string, value any) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
@@ -49,7 +49,7 @@ func (i *Issuer) Redirect(target string) {
 	i.redirect = target
 }
 
-// RequestCount counts the requests.
+// RequestCount returns the number of requests that the issuer has received.
 func (i *Issuer) RequestCount() int {
 	i.mu.Lock()
 	defer i.mu.Unlock()

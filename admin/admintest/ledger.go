@@ -12,7 +12,7 @@ import (
 // Identity is the region and cluster of the ledger.
 var Identity = seal.Identity{Region: "us", Cluster: "cluster-1", Node: "us-1"}
 
-// NewLedger makes an empty ledger at the newest level.
+// NewLedger returns an empty ledger at the newest level.
 func NewLedger(t testing.TB) *fsmtest.Ledger {
 	t.Helper()
 	return fsmtest.New(t, state.Identity{Region: Identity.Region, Cluster: Identity.Cluster}, command.MaxLevel)

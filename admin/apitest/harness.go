@@ -24,20 +24,20 @@ import (
 	"domicile/oidc"
 )
 
-// The actors of At and AsOwner.
+// The actor names that AsOperator and AsOwner use.
 const (
 	Actor = "operator"
 	Owner = "user:root"
 )
 
-// Harness is a console over a real ledger.
+// Harness runs the admin service on a real, in-memory ledger.
 type Harness struct {
 	*admin.Service
 	Ledger         *fsmtest.Ledger
 	Cluster        *admintest.FakeCluster
 	Keyring        *seal.Keyring
 	DNS            *dnstest.Server
-	RejectsSecrets func(*directory.Connection) (newest, all bool) // what providers say of our client secrets
+	RejectsSecrets func(*directory.Connection) (newest, all bool) // simulates which client secrets the identity provider rejects
 }
 
 // New returns a Harness with an empty ledger.
@@ -51,7 +51,7 @@ func New(t *testing.T) *Harness {
 	return h
 }
 
-// Restart makes a new service, with these resolvers.
+// Restart replaces the service with a new one that uses the given DNS servers.
 func (h *Harness) Restart(t *testing.T, servers ...*dnstest.Server) {
 	t.Helper()
 	d := Deps(t, h)
@@ -68,25 +68,25 @@ func (h *Harness) Restart(t *testing.T, servers ...*dnstest.Server) {
 	}
 }
 
-// CreateOrganization makes one with this slug.
+// CreateOrganization creates an organization with the given slug and returns its ID.
 func (h *Harness) CreateOrganization(t *testing.T, slug string) string {
 	t.Helper()
 	return Run(t, h, api.Do.CreateOrganization, AsOperator(), api.NewOrganization{Slug: slug, OrganizationFields: api.OrganizationFields{Name: slug}}).ID
 }
 
-// StoredOrganization returns what the ledger has of an organization.
+// StoredOrganization returns the organization as it is stored in the ledger.
 func (h *Harness) StoredOrganization(org string) *state.Organization {
 	o, _ := h.Ledger.FSM.View().Organization(directory.OrganizationID(org))
 	return o
 }
 
-// PutSettings puts settings, whatever was there.
+// PutSettings replaces all settings of the region.
 func (h *Harness) PutSettings(t *testing.T, s api.Settings) {
 	t.Helper()
 	Run(t, h, api.Do.PutSettings, AsOperator(), SettingsPatch(s))
 }
 
-// SignIn gives a user a session through the connection, as the subject.
+// SignIn opens a session for a user who signs in through c with the given subject. It returns the session ID.
 func (h *Harness) SignIn(t *testing.T, c *directory.Connection, user, subject string) string {
 	t.Helper()
 	id := seal.NewID()
@@ -100,7 +100,7 @@ func (h *Harness) SignIn(t *testing.T, c *directory.Connection, user, subject st
 	return id
 }
 
-// StoredConnection returns what the ledger has of one.
+// StoredConnection returns the connection as it is stored in the ledger.
 func (h *Harness) StoredConnection(t *testing.T, org, id string) *directory.Connection {
 	t.Helper()
 	c, ok := h.StoredOrganization(org).Connection(directory.ConnectionID(id))
@@ -116,13 +116,13 @@ func (h *Harness) ClaimDomain(t *testing.T, org, name string) api.Domain {
 	return Run(t, h, api.Do.ClaimDomain, AsOwner(org), api.NewDomain{Name: name})
 }
 
-// CreateRequest makes one and takes it through steps.
+// CreateRequest creates a connection request and runs the named steps on it.
 func (h *Harness) CreateRequest(t *testing.T, org string, in api.NewConnectionRequest, names ...string) api.ConnectionRequest {
 	t.Helper()
 	return h.RunSteps(t, Run(t, h, api.Do.CreateConnectionRequest, AsOwner(org), FullPatch(in)), names...)
 }
 
-// RunSteps takes a request through steps that must be allowed.
+// RunSteps runs the named steps on a connection request, and fails the test if a step is rejected.
 func (h *Harness) RunSteps(t *testing.T, r api.ConnectionRequest, names ...string) api.ConnectionRequest {
 	t.Helper()
 	for _, name := range names {
@@ -135,7 +135,7 @@ func (h *Harness) RunSteps(t *testing.T, r api.ConnectionRequest, names ...strin
 	return r
 }
 
-// Steps are the operations that take a request a step further.
+// Steps maps the name of each step of a connection request to the operation that runs it.
 var Steps = map[string]StepFunc{
 	"submit": newStepFunc(api.Do.SubmitConnectionRequest), "withdraw": newStepFunc(api.Do.WithdrawConnectionRequest), "return": newStepFunc(api.Do.ReturnConnectionRequest),
 	"approve": func(ctx context.Context, s api.Runner, call api.Call, in api.ConnectionRequestStep) (api.ConnectionRequest, error) {
@@ -155,20 +155,21 @@ func Deps(t testing.TB, h *Harness) admin.Deps {
 	}
 }
 
-// AsOperator is where the operator asks something: an organization, what is in it, and what is below that.
+// AsOperator returns a call made by the operator. The optional path parameters are the organization ID, a resource ID
+// and a subresource ID.
 func AsOperator(params ...string) api.Call {
 	params = append(params, "", "", "")
 	return api.Call{Caller: api.Caller{Actor: Actor, Authority: api.Operator}, Organization: params[0], ID: params[1], ChildID: params[2]}
 }
 
-// AsOwner is At for the organization's owner.
+// AsOwner is like AsOperator, but the caller is the organization's owner.
 func AsOwner(params ...string) api.Call {
 	call := AsOperator(params...)
 	call.Caller = api.Caller{Actor: Owner, Authority: api.Owner, Organization: call.Organization}
 	return call
 }
 
-// Run has the console do what it must not refuse. What is not sent is zero.
+// Run runs an operation and fails the test if it returns an error. If in is omitted, the zero value is used.
 func Run[In, Out any](t *testing.T, r api.Runner, o api.Operation[In, Out], call api.Call, in ...In) Out {
 	t.Helper()
 	out, err := api.Run(t.Context(), r, o, call, append(in, *new(In))[0])
@@ -178,7 +179,8 @@ func Run[In, Out any](t *testing.T, r api.Runner, o api.Operation[In, Out], call
 	return out
 }
 
-// WantRejected has the console refuse something, and returns its words.
+// WantRejected runs an operation, checks that it fails with the given error kind and field, and returns the error
+// message.
 func WantRejected[In, Out any](
 	t *testing.T, r api.Runner, o api.Operation[In, Out], call api.Call, kind directory.Kind, field string, in ...In,
 ) string {
@@ -188,7 +190,7 @@ func WantRejected[In, Out any](
 	return err.Error()
 }
 
-// EachPage asks for page after page.
+// EachPage calls fetch for each page of a list until there is no next page token.
 func EachPage(size int, fetch func(api.Paging) api.NextPage) {
 	for p := (api.Paging{PageSize: size}); ; {
 		if p.PageToken = fetch(p).NextPageToken; p.PageToken == "" {
@@ -197,7 +199,7 @@ func EachPage(size int, fetch func(api.Paging) api.NextPage) {
 	}
 }
 
-// WantError checks kind and field.
+// WantError fails the test unless err is a *directory.Error with the given kind and field.
 func WantError(t *testing.T, err error, kind directory.Kind, field string) {
 	t.Helper()
 	e, ok := errors.AsType[*directory.Error](err)
@@ -206,7 +208,8 @@ func WantError(t *testing.T, err error, kind directory.Kind, field string) {
 	}
 }
 
-// WantOneWinner does something many times at once: one may win, and the others are refused.
+// WantOneWinner calls do from many goroutines at once. It checks that exactly one call succeeds and that the others
+// fail with the given error kind and field.
 func WantOneWinner(t *testing.T, kind directory.Kind, field string, do func(i int) error) {
 	t.Helper()
 	errs := make([]error, 12)
@@ -228,7 +231,7 @@ func WantOneWinner(t *testing.T, kind directory.Kind, field string, do func(i in
 	}
 }
 
-// OrganizationPatch names the members of an organization that a JSON text has.
+// OrganizationPatch parses JSON into a patch for an organization. It panics if the JSON is invalid.
 func OrganizationPatch(text string) (patch api.Patch[api.OrganizationChange]) {
 	if err := json.Unmarshal([]byte(text), &patch); err != nil {
 		panic(err)
@@ -236,7 +239,7 @@ func OrganizationPatch(text string) (patch api.Patch[api.OrganizationChange]) {
 	return patch
 }
 
-// SettingsPatch names every setting.
+// SettingsPatch returns a patch that sets every setting to its value in s.
 func SettingsPatch(s api.Settings) api.Patch[api.Settings] {
 	s.NewSCIM = cmp.Or(s.NewSCIM, "off")
 	patch, err := api.NewPatch[api.Settings](s)
@@ -246,7 +249,7 @@ func SettingsPatch(s api.Settings) api.Patch[api.Settings] {
 	return patch
 }
 
-// FullPatch is a body that says all that there is to say.
+// FullPatch returns a patch that sets every field in the JSON encoding of in.
 func FullPatch[T any](in T) api.Patch[T] {
 	patch, err := api.NewPatch[T](in)
 	if err != nil {

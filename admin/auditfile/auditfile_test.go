@@ -14,7 +14,7 @@ import (
 	"domicile/fsm/state"
 )
 
-// newChain returns a log of five rows.
+// newChain returns five audit rows that form a hash chain.
 func newChain(actor string) (rows []*directory.AuditRow) {
 	var last *directory.AuditRow
 	for i := range 5 {
@@ -46,7 +46,7 @@ func mustVerify(t *testing.T, rows ...*directory.AuditRow) *Log {
 	return log
 }
 
-// Auditors calculate hashes by docs/audit.md; so was this one.
+// The expected hash was calculated by following docs/audit.md, as an auditor would.
 func TestHash_golden(t *testing.T) {
 	if got := encodeHash(newChain("operator")[0].Hash()); got != "c2855c55e7612dea84d92c38533c91f089e41f76c7d29f36058bda0fa168ba6a" {
 		t.Error(got)
@@ -93,7 +93,8 @@ func TestVerifyContinuity_detectsRewrittenLogs(t *testing.T) {
 	}
 }
 
-// The ledger's own logs verify when they are older than chains in part, after an erasure, and when they are full.
+// Logs written by the ledger must pass verification when they contain rows from before hash chains were introduced,
+// after an erasure, and after old rows have been pruned.
 func TestVerify_acceptsLogsWrittenByLedger(t *testing.T) {
 	l := fsmtest.New(t, state.Identity{Region: "us", Cluster: "one"}, command.SixthLevel)
 	rows := func() []*directory.AuditRow {

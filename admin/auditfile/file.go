@@ -16,13 +16,13 @@ import (
 
 const format = 1
 
-// header is the first line.
+// header is the first line of an export.
 type header struct {
 	Format       int    `json:"domicile_audit"`
-	Organization string `json:"organization"` // empty: the region's own log
+	Organization string `json:"organization"` // empty for the region's audit log
 }
 
-// line is a row.
+// line is the JSON form of an audit row.
 type line struct {
 	ID           string            `json:"id"`
 	At           time.Time         `json:"at"`
@@ -38,10 +38,10 @@ type line struct {
 	Hash         string            `json:"hash,omitempty"`
 }
 
-// erasedPrefix is the prefix of a digest that has replaced a salt.
+// erasedPrefix marks an entry of Salts that holds the digest of an erased value instead of a salt.
 const erasedPrefix = "erased:"
 
-// Write returns the file of a log, whose rows come oldest first.
+// Write encodes an audit log as JSON lines. The rows must be ordered oldest first.
 func Write(organization string, rows iter.Seq[*directory.AuditRow]) ([]byte, error) {
 	var file bytes.Buffer
 	lines := json.NewEncoder(&file)
@@ -75,7 +75,7 @@ func toLine(row *directory.AuditRow) line {
 
 func encodeHash(hash directory.Hash) string { return hex.EncodeToString(hash[:]) }
 
-// toRow parses a line. Malformed content results in a different hash.
+// toRow converts the line to an audit row. Malformed content is not an error here, but gives the row a different hash.
 func (l *line) toRow() *directory.AuditRow {
 	row := &directory.AuditRow{
 		At: directory.Time(l.At.UnixMicro()), Actor: l.Actor, Event: l.Event, Organization: directory.OrganizationID(l.Organization),
@@ -97,22 +97,23 @@ func (l *line) toRow() *directory.AuditRow {
 	return row
 }
 
-// Log is a file whose chains are unbroken.
+// Log is an exported audit log whose hash chains have been verified.
 type Log struct {
 	Organization string `json:"organization"`
 	Rows         int    `json:"rows"`
-	Unchained    int    `json:"unchained"` // rows from before logs were chains
-	Erased       int    `json:"erased"`    // values
-	Pruned       uint64 `json:"pruned"`    // rows before the first ones
+	Unchained    int    `json:"unchained"` // number of rows written before hash chains were introduced
+	Erased       int    `json:"erased"`    // number of erased values
+	Pruned       uint64 `json:"pruned"`    // number of rows that were pruned from the start of the chains
 
 	chains [directory.NumAuditChains][]*directory.AuditRow
 	rows   []*directory.AuditRow
 }
 
-// ErrNotAnExport is returned for a file that does not begin like an export.
+// ErrNotAnExport is returned for a file that does not start with a supported export header.
 var ErrNotAnExport = errors.New("it is not an export of an audit log, or one of a newer release")
 
-// Verify reads a file, and says where a row was changed, removed, added or moved.
+// Verify parses an export and checks its hash chains. The error names the first line at which a row was changed,
+// removed, added or moved.
 func Verify(file []byte) (*Log, error) {
 	first, rest, _ := bytes.Cut(file, []byte("\n"))
 	var h header

@@ -6,20 +6,22 @@ import (
 	"sync/atomic"
 )
 
-// BootstrapGuard keeps nodes without data from bootstrapping while the location has backups of their cluster.
+// BootstrapGuard prevents nodes without data from bootstrapping while the backup location contains backups of their
+// cluster.
 type BootstrapGuard struct {
 	Store  *Store
 	Logger *slog.Logger
 
-	lastResult error // of the last check that could list the location
+	lastResult error // result of the last check that could list the location
 	warned     bool
 }
 
-// Check returns an *EarlierRegionError, or nil if the region may bootstrap. If the location cannot be read, the result of the last check
-// stays. So a region starts while its location is down, but not because of an outage after the backups were seen. Check is not safe for
-// concurrent use.
+// Check returns an *EarlierRegionError, or nil if the region may bootstrap. If the location cannot be read, Check
+// repeats its previous result. A region can therefore start while its location is down, but an outage does not unblock
+// a node that has already seen backups. Check is not safe for concurrent use.
 func (g *BootstrapGuard) Check(ctx context.Context) error {
-	// A candidate counts until its label shows another cluster, also if reading the label hangs.
+	// A backup blocks bootstrapping until its header shows that it belongs to another cluster, even if reading the
+	// header hangs.
 	var candidate atomic.Pointer[EarlierRegionError]
 	err := g.Store.withTimeout(ctx, QuickTimeout, func(ctx context.Context) error {
 		c, err := g.Store.listFiles(ctx)
@@ -29,7 +31,8 @@ func (g *BootstrapGuard) Check(ctx context.Context) error {
 		if backups := c.withoutKeepFile(); len(backups) > 0 {
 			candidate.Store(&EarlierRegionError{g.Store.Location.String(), backups[0]})
 		}
-		// Reading all labels of another cluster's location could take longer than the timeout.
+		// Check the owner file first, because reading all headers in another cluster's location could exceed the
+		// timeout.
 		if m, err := readOwner(ctx, g.Store.Location); err == nil && m != (locationOwner{g.Store.Identity.Region, g.Store.Identity.Cluster}) {
 			candidate.Store(nil)
 			return nil

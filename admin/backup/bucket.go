@@ -13,33 +13,36 @@ import (
 	"github.com/minio/minio-go/v7/pkg/s3utils"
 )
 
-// partSize is how much of a backup is buffered and sent at a time. With S3's limit of 10,000 parts, a backup can have 160 GB.
+// partSize is the number of bytes that are buffered and uploaded at a time. S3 allows 10,000 parts, which limits a
+// backup to 160 GB.
 const partSize = 16 << 20
 
-// maxReadAttempts is how often a read is tried. People wait for reads, so they fail sooner than uploads, which minio-go tries ten times.
+// maxReadAttempts limits the attempts for a read. Users wait for reads, so reads give up sooner than uploads, which
+// minio-go tries ten times.
 const maxReadAttempts = 3
 
-// Bucket is a place in a service that speaks S3.
+// Bucket is a Location in an S3-compatible service.
 type Bucket struct {
 	reader       minio.Core
 	writer       *minio.Client
 	name, prefix string
-	versioned    atomic.Bool // a deletion has left a delete marker
+	versioned    atomic.Bool // set once a deletion has left a delete marker
 }
 
-// BucketConfig identifies a bucket. It needs both keys, or a role. The prefix and the location are optional.
+// BucketConfig configures a Bucket. Either AccessKey and SecretKey, or Role, must be set. Prefix and Region are
+// optional.
 type BucketConfig struct {
-	Endpoint  string // https://s3.eu-central-1.amazonaws.com
+	Endpoint  string // for example, https://s3.eu-central-1.amazonaws.com
 	Name      string
-	Prefix    string // of the names in it; "" or with a slash at its end
-	Region    string // the service's name for its region; "": detected
+	Prefix    string // prefix of all object names; empty or ending in a slash
+	Region    string // S3 region of the bucket; detected automatically if empty
 	AccessKey string
 	SecretKey string
 	Role      *Role
 	Transport http.RoundTripper
 }
 
-// NewBucket returns a bucket without calling it.
+// NewBucket creates a Bucket. It does not contact the service.
 func NewBucket(c BucketConfig) (*Bucket, error) {
 	b := &Bucket{name: c.Name, prefix: c.Prefix}
 	host, secure := strings.CutPrefix(c.Endpoint, "https://")
@@ -62,7 +65,8 @@ func NewBucket(c BucketConfig) (*Bucket, error) {
 	return b, nil
 }
 
-// deleteMarkerDetector notices delete markers, which minio-go's RemoveObject does not report.
+// deleteMarkerDetector is an http.RoundTripper that detects delete markers, which minio-go's RemoveObject does not
+// report.
 type deleteMarkerDetector struct {
 	next http.RoundTripper
 	seen *atomic.Bool
@@ -76,10 +80,10 @@ func (w deleteMarkerDetector) RoundTrip(req *http.Request) (*http.Response, erro
 	return resp, err
 }
 
-// String implements Place.
+// String implements Location.
 func (b *Bucket) String() string { return "s3://" + b.name + "/" + b.prefix }
 
-// List implements Place.
+// List implements Location.
 func (b *Bucket) List(ctx context.Context) (names []string, err error) {
 	for object := range b.reader.ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: b.prefix}) {
 		if object.Err != nil {
@@ -87,32 +91,34 @@ func (b *Bucket) List(ctx context.Context) (names []string, err error) {
 		}
 		names = append(names, strings.TrimPrefix(object.Key, b.prefix))
 	}
-	// minio-go ends the list silently with the context, and a short list must not look complete.
+	// minio-go stops listing without an error when the context is done. A partial list must not be mistaken for a
+	// complete one.
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
 	return names, nil
 }
 
-// Create implements Place.
+// Create implements Location.
 func (b *Bucket) Create(ctx context.Context, name string) (File, error) {
 	body, w := io.Pipe()
 	u := &upload{PipeWriter: w, done: make(chan error, 1)}
 	options := minio.PutObjectOptions{
 		PartSize: partSize, ContentType: "application/octet-stream",
-		// Object Lock requires a checksum for each part. Google gets one stream instead of parts, whose checksum is not known in advance.
+		// Object Lock requires a checksum for each part. Uploads to Google are a single stream instead of parts, so
+		// their checksum is not known in advance.
 		SendContentMd5: !s3utils.IsGoogleEndpoint(*b.writer.EndpointURL()),
 	}
 	go func() {
 		_, err := b.writer.PutObject(ctx, b.name, b.prefix+name, body, -1, options)
 		err = translateS3Error(err)
-		_ = body.CloseWithError(err) // the writer gets the error
+		_ = body.CloseWithError(err) // pass the error on to the writer
 		u.done <- err
 	}()
 	return u, nil
 }
 
-// upload is an object that exists only once it is completely sent.
+// upload is an object that is being uploaded. The object does not exist until the upload is complete.
 type upload struct {
 	*io.PipeWriter
 	done chan error
@@ -129,13 +135,13 @@ var errAborted = errors.New("the upload was given up")
 // Abort implements File.
 func (u *upload) Abort() { _ = u.CloseWithError(errAborted) }
 
-// Open implements Place.
+// Open implements Location.
 func (b *Bucket) Open(ctx context.Context, name string) (io.ReadCloser, error) {
 	body, _, _, err := b.reader.GetObject(ctx, b.name, b.prefix+name, minio.GetObjectOptions{})
 	return body, translateS3Error(err)
 }
 
-// Delete implements Place.
+// Delete implements Location.
 func (b *Bucket) Delete(ctx context.Context, name string) error {
 	return translateS3Error(b.writer.RemoveObject(ctx, b.name, b.prefix+name, minio.RemoveObjectOptions{}))
 }

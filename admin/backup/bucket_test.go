@@ -39,7 +39,7 @@ func TestBucket_supportsObjectLock(t *testing.T) {
 	}
 }
 
-// minio-go recognizes Google by the host name. The transport connects to the imitation, whatever the name.
+// minio-go recognizes Google by its host name, so the transport connects to the fake server regardless of the host.
 func TestBucket_supportsGoogleCloudStorage(t *testing.T) {
 	server := backuptest.New(t, backuptest.Options{Google: true})
 	transport := server.Client().Transport.(*http.Transport).Clone()
@@ -105,7 +105,7 @@ func TestBucket_canceledListReturnsError(t *testing.T) {
 	}
 }
 
-// hostRecorder is a transport that sends nothing.
+// hostRecorder is a transport that records the host of a request without sending it.
 type hostRecorder struct{ host string }
 
 func (r *hostRecorder) RoundTrip(req *http.Request) (*http.Response, error) {

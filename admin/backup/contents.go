@@ -7,10 +7,10 @@ import (
 	"strings"
 )
 
-// listing is what a location holds.
+// listing describes the files in a backup location.
 type listing struct {
-	names   []string // of all files, sorted
-	backups []Backup // of the region, the newest first
+	names   []string // names of all files, sorted
+	backups []Backup // this region's backups, newest first
 }
 
 func (s *Store) listFiles(ctx context.Context) (listing, error) {
@@ -22,16 +22,17 @@ func (s *Store) listFiles(ctx context.Context) (listing, error) {
 	return listing{names, parseBackupNames(names, s.Identity.Region)}, nil
 }
 
-// keepFileName returns the name of a backup's keep file. It must not contain ".backup.": earlier releases delete such files as unfinished.
+// keepFileName returns the name of a backup's keep file. The name must not contain ".backup.", because earlier releases
+// delete such files as unfinished backups.
 func keepFileName(b Backup) string { return strings.TrimSuffix(b.Name, extension) + ".keep" }
 
-// hasKeepFile reports whether a backup has a keep file.
+// hasKeepFile reports whether b has a keep file.
 func (c listing) hasKeepFile(b Backup) bool {
 	_, ok := slices.BinarySearch(c.names, keepFileName(b))
 	return ok
 }
 
-// withoutKeepFile returns the backups without a keep file, the newest first.
+// withoutKeepFile returns the backups that have no keep file, newest first.
 func (c listing) withoutKeepFile() []Backup {
 	return slices.DeleteFunc(slices.Clone(c.backups), c.hasKeepFile)
 }

@@ -11,14 +11,15 @@ import (
 	"time"
 )
 
-// A copy has one organization as it was when it was deleted. It has the format of a backup, and another extension, so that the schedule,
-// the guards and earlier releases never take it for a backup of the region.
+// copyExtension is the file extension of a copy, which holds a single organization as it was just before its deletion.
+// A copy has the same format as a backup. The different extension keeps the scheduler, the guards and earlier releases
+// from mistaking it for a backup of the region.
 const copyExtension = ".deleted"
 
-// IsCopy reports whether a file's name or path is that of a copy.
+// IsCopy reports whether a file name or path refers to a copy of a deleted organization.
 func IsCopy(name string) bool { return strings.HasSuffix(name, copyExtension) }
 
-// ParseCopyName parses the name of a copy.
+// ParseCopyName parses the file name of a copy and reports whether it is a valid name for this region.
 func (s *Store) ParseCopyName(name string) (Backup, bool) {
 	rest, hasPrefix := strings.CutPrefix(name, s.Identity.Region+"-")
 	rest, isCopy := strings.CutSuffix(rest, copyExtension)
@@ -27,7 +28,7 @@ func (s *Store) ParseCopyName(name string) (Backup, bool) {
 	return Backup{name, at}, hasPrefix && isCopy && err == nil && seq != "" && strings.Trim(seq, "0123456789") == ""
 }
 
-// Copies returns the copies of deleted organizations, the newest first. It returns within QuickTimeout.
+// Copies returns the copies of deleted organizations, newest first. It returns within QuickTimeout.
 func (s *Store) Copies(ctx context.Context) ([]Backup, error) {
 	c, err := s.listFilesWithTimeout(ctx)
 	return s.filterCopies(c), err
@@ -42,7 +43,8 @@ func (s *Store) filterCopies(c listing) (copies []Backup) {
 	return copies
 }
 
-// AddCopy saves the copy of an organization and verifies it. The seq makes its name unique, so it neither waits for a backup nor delays one.
+// AddCopy saves a copy of an organization and verifies it. Because seq makes the file name unique, AddCopy can run
+// concurrently with a backup.
 func (s *Store) AddCopy(ctx context.Context, now time.Time, seq uint64, write func(io.Writer) error) (Backup, error) {
 	now = now.UTC().Truncate(time.Second)
 	file := Backup{fmt.Sprintf("%s-%s-%d%s", s.Identity.Region, now.Format(timeFormat), seq, copyExtension), now}
@@ -63,7 +65,8 @@ func (s *Store) AddCopy(ctx context.Context, now time.Time, seq uint64, write fu
 	return file, nil
 }
 
-// expiredCopies returns this ledger's copies that are older than any backup may be, and unfinished ones.
+// expiredCopies returns the names of this ledger's copies that are older than the longest retention period, and of
+// abandoned partial copies.
 func (k *Scheduler) expiredCopies(ctx context.Context, c listing, lineage Lineage) (names []string, errs []error) {
 	for _, name := range c.names {
 		base, _, _ := strings.Cut(name, copyExtension+".")

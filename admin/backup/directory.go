@@ -15,20 +15,20 @@ import (
 	"domicile/internal/newfile"
 )
 
-// Directory is a place that all nodes of a region mount.
+// Directory is a Location in a file system that all nodes of a region mount.
 type Directory struct {
 	Path string
-	// AllowLocalDisk allows a directory on the node's own disk, for development. Otherwise that is refused: nothing is mounted there, and the
-	// backups would be lost with the node.
+	// AllowLocalDisk allows a directory on the node's root file system, for development. By default such a directory is
+	// rejected, because it means that nothing is mounted there and the backups would be lost with the node.
 	AllowLocalDisk bool
 	// DataDir is the node's data directory.
 	DataDir string
 }
 
-// String implements Place.
+// String implements Location.
 func (d Directory) String() string { return d.Path }
 
-// checkMounted returns an error if the directory is missing, or on the node's own disk.
+// checkMounted returns an error if the directory is missing or is on the node's root file system.
 func (d Directory) checkMounted() error {
 	info, err := os.Stat(d.Path)
 	if err != nil {
@@ -47,22 +47,23 @@ func (d Directory) checkMounted() error {
 	return nil
 }
 
-// isOnDataVolume reports whether the backups would be lost with the data directory's volume.
+// isOnDataVolume reports whether the directory is on the same volume as the node's data directory.
 func (d Directory) isOnDataVolume() bool {
 	device, ok := pathDevice(d.Path)
 	data := d.DataDir
 	if _, err := os.Stat(data); err != nil {
-		data = filepath.Dir(data) // The node creates it at its first start.
+		data = filepath.Dir(data) // The node creates the data directory when it first starts.
 	}
 	if other, known := pathDevice(data); !ok || !known || other != device {
 		return false
 	}
-	// The root file system is refused, or expected in development.
+	// Sharing the root file system counts only for a path inside the data directory. Other paths there are rejected by
+	// checkMounted, or are expected in development.
 	root, _ := pathDevice("/")
 	return device != root || strings.HasPrefix(filepath.Clean(d.Path)+"/", filepath.Clean(d.DataDir)+"/")
 }
 
-// checkWritable returns an error if this process cannot create files in the directory. It creates none.
+// checkWritable returns an error if this process cannot create files in the directory. It does not create a file.
 func (d Directory) checkWritable() error {
 	err := unix.Access(d.Path, unix.W_OK|unix.X_OK)
 	if errors.Is(err, unix.EROFS) {
@@ -89,7 +90,7 @@ func fileDevice(info os.FileInfo) uint64 {
 	return 0
 }
 
-// List implements Place.
+// List implements Location.
 func (d Directory) List(context.Context) ([]string, error) {
 	if err := d.checkMounted(); err != nil {
 		return nil, err
@@ -105,7 +106,7 @@ func (d Directory) List(context.Context) ([]string, error) {
 	return names, nil
 }
 
-// Create implements Place.
+// Create implements Location.
 func (d Directory) Create(_ context.Context, name string) (File, error) {
 	if err := d.checkMounted(); err != nil {
 		return nil, err
@@ -113,7 +114,7 @@ func (d Directory) Create(_ context.Context, name string) (File, error) {
 	return newfile.Create(filepath.Join(d.Path, name))
 }
 
-// Open implements Place.
+// Open implements Location.
 func (d Directory) Open(_ context.Context, name string) (io.ReadCloser, error) {
 	if err := d.checkMounted(); err != nil {
 		return nil, err
@@ -121,7 +122,7 @@ func (d Directory) Open(_ context.Context, name string) (io.ReadCloser, error) {
 	return os.Open(filepath.Join(d.Path, name))
 }
 
-// Delete implements Place.
+// Delete implements Location.
 func (d Directory) Delete(_ context.Context, name string) error {
 	return os.Remove(filepath.Join(d.Path, name))
 }

@@ -1,6 +1,7 @@
-// Package backup keeps a region's backups outside of its nodes, in a directory that all of them mount or in a bucket. The leader takes one by
-// schedule, reads it back to prove it, and deletes those that are too old.
+// Package backup stores a region's backups outside its nodes, in a bucket or in a directory that all nodes mount. The
+// leader takes backups on a schedule, verifies each one by reading it back, and deletes expired ones.
 //
-// It never writes to a location that another region or cluster uses. It never deletes a file that is not a backup of this ledger, a backup
-// with a keep file, or the newest proven backup. DESIGN.md explains how a ledger recognizes its own backups.
+// The package never writes to a location that another region or cluster uses. It never deletes a file that is not a
+// backup of this ledger, a backup with a keep file, or the newest verified backup. DESIGN.md explains how a ledger
+// recognizes its own backups.
 package backup

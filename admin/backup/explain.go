@@ -13,10 +13,11 @@ import (
 
 const invalidCredentials = "the service rejects the credentials: check the keys, or the role, in backup.s3"
 
-// errArchived marks an object that a lifecycle rule has moved to a storage class that cannot be read.
+// errArchived is returned for an object that a lifecycle rule has moved to an archive storage class, where it cannot be
+// read.
 var errArchived = errors.New("the backup is in an archive storage class: restore it in the bucket first")
 
-// s3ErrorHints explains the error codes of S3 that a configuration can cause.
+// s3ErrorHints explains the S3 error codes that a misconfiguration can cause.
 var s3ErrorHints = map[string]string{
 	minio.NoSuchBucket:             "the bucket does not exist: check backup.to and backup.s3.endpoint",
 	minio.AccessDenied:             "the credentials lack a permission for the bucket",
@@ -26,7 +27,8 @@ var s3ErrorHints = map[string]string{
 	"RequestTimeTooSkewed":         "this machine's clock differs from the service's",
 }
 
-// translateS3Error turns an error of minio-go into one that names the cause. Only a missing object is fs.ErrNotExist; a missing bucket is not.
+// translateS3Error converts a minio-go error into one that explains the cause. A missing object matches fs.ErrNotExist,
+// but a missing bucket does not.
 func translateS3Error(err error) error {
 	if err == nil {
 		return nil
@@ -49,8 +51,8 @@ func translateS3Error(err error) error {
 	return err
 }
 
-// describeRequestError returns the text of a failed request without its URL, and with the details that egress hides from tenants. The operator chose
-// this address, and needs them.
+// describeRequestError returns the message for a failed request without the URL. It includes the details that egress
+// hides from tenants, because the operator chose this address and needs them.
 func describeRequestError(err error) string {
 	if e, ok := errors.AsType[*egress.Error](err); ok {
 		return fmt.Sprintf("%v (%v)", e.Reason, e.Cause)

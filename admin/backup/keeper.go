@@ -11,39 +11,40 @@ import (
 	"time"
 )
 
-// Scheduler takes a region's backups while its node leads.
+// Scheduler takes a region's scheduled backups while its node is the leader.
 type Scheduler struct {
 	Config
-	lastVerified atomic.Int64 // time of the newest backup that this node has verified, in Unix seconds; 0: none
+	lastVerified atomic.Int64 // Unix time of the newest backup that this node has verified, or 0
 	running      atomic.Bool
-	blocked      atomic.Value // the Block of the last run
-	warnVersions sync.Once    // logs VersionsWarning
+	blocked      atomic.Value // BlockReason of the last run
+	warnVersions sync.Once    // ensures that VersionsWarning is logged only once
 }
 
-// Config says how backups are taken.
+// Config configures a Scheduler.
 type Config struct {
 	*Store
 	Interval  time.Duration
 	Retention Retention
 	Take      TakeFunc
-	IsLeader  func() bool // reports whether this node is the leader
+	IsLeader  func() bool
 	Now       func() time.Time
 	Logger    *slog.Logger
 }
 
-// New makes a keeper; nothing happens before Run.
+// New returns a Scheduler. It does nothing until Run is called.
 func New(c Config) *Scheduler { return &Scheduler{Config: c} }
 
-// BlockReason is why the leader neither takes nor deletes backups; "" if it does. The values appear in a metric and in the API.
+// BlockReason explains why the leader has stopped taking and deleting backups. It is empty if backups are not blocked.
+// The values appear in a metric and in the API.
 type BlockReason string
 
-// The reasons.
+// Reasons why backups can be blocked.
 const (
 	ReasonUnchecked      BlockReason = "unchecked"       // the location could not be checked
 	ReasonEarlierBackups BlockReason = "earlier_backups" // see EarlierRegionError
 )
 
-// BlockReason returns why backups are stopped. Only the leader knows.
+// BlockReason returns the reason why backups are blocked. It is always empty on nodes other than the leader.
 func (k *Scheduler) BlockReason() BlockReason {
 	if !k.IsLeader() {
 		return ""
@@ -52,7 +53,7 @@ func (k *Scheduler) BlockReason() BlockReason {
 	return reason
 }
 
-// Run takes a backup if one is due, or the newest has vanished.
+// Run takes a backup if one is due or if the newest backup has disappeared.
 func (k *Scheduler) Run(ctx context.Context) error {
 	if !k.running.CompareAndSwap(false, true) {
 		return fmt.Errorf("%s %w", k.Location, errStuck)
@@ -67,7 +68,7 @@ func (k *Scheduler) Run(ctx context.Context) error {
 	return err
 }
 
-// hasRecentBackup reports whether the newest proven backup is young enough.
+// hasRecentBackup reports whether the newest verified backup is less than one interval old.
 func (k *Scheduler) hasRecentBackup() bool {
 	return k.Now().Before(time.Unix(k.lastVerified.Load(), 0).Add(k.Interval))
 }
@@ -84,7 +85,7 @@ func (k *Scheduler) run(ctx context.Context) error {
 	if k.hasRecentBackup() {
 		return nil
 	}
-	if len(files) > 0 && files[0].At.Unix() > k.lastVerified.Load() { // A previous leader or an operator took it.
+	if len(files) > 0 && files[0].At.Unix() > k.lastVerified.Load() { // A previous leader or an operator took the newest backup.
 		k.adopt(ctx, files[0], lineage)
 	}
 	if !k.hasRecentBackup() {
@@ -97,7 +98,8 @@ func (k *Scheduler) run(ctx context.Context) error {
 	return k.prune(ctx, lineage)
 }
 
-// checkLocation is admit, and records its outcome. A check that hangs counts as failed until it returns.
+// checkLocation calls checkMayWrite and records the result as the block reason. A check that hangs counts as failed
+// until it returns.
 func (k *Scheduler) checkLocation(ctx context.Context) (listing, Lineage, error) {
 	marked := make(chan struct{})
 	slow := time.AfterFunc(QuickTimeout, func() {
@@ -120,7 +122,7 @@ func (k *Scheduler) checkLocation(ctx context.Context) (listing, Lineage, error)
 	return c, lineage, err
 }
 
-// adopt counts a backup as proven if it is of this ledger, and complete.
+// adopt records an existing backup as the newest verified one if it belongs to this ledger and is complete.
 func (k *Scheduler) adopt(ctx context.Context, b Backup, lineage Lineage) {
 	header, err := k.readHeader(ctx, b.Name)
 	if err == nil && !k.belongsToLedger(header, lineage) {
@@ -136,21 +138,22 @@ func (k *Scheduler) adopt(ctx context.Context, b Backup, lineage Lineage) {
 	k.lastVerified.Store(b.At.Unix())
 }
 
-// prune deletes expired and unfinished backups. It runs only after a fresh backup was verified, and continues after errors.
+// prune deletes expired and unfinished backups. It runs only after a recent backup has been verified, and continues
+// after errors.
 func (k *Scheduler) prune(ctx context.Context, lineage Lineage) error {
 	c, err := k.listFiles(ctx)
 	if err != nil {
 		return err
 	}
-	// Backups of other ledgers must not take the place of this one's daily and weekly backups.
+	// Backups of other ledgers must not fill this ledger's daily and weekly retention slots.
 	var own []Backup
 	readErrs := make(map[Backup]error)
 	for _, b := range c.withoutKeepFile() {
 		if b.At.Before(lineage.Since.Truncate(time.Second)) {
-			continue // It is older than this ledger.
+			continue // The backup predates this ledger.
 		}
 		switch header, err := k.readHeader(ctx, b.Name); {
-		case errors.Is(err, errArchived): // It will never be readable, and erased people must not stay in it forever.
+		case errors.Is(err, errArchived): // An archived backup never becomes readable, but must still expire so that erased data is not kept forever.
 			own = append(own, b)
 		case b.At.Unix() == k.lastVerified.Load(), isDamaged(err), err == nil && k.belongsToLedger(header, lineage):
 			own = append(own, b)

@@ -18,7 +18,7 @@ import (
 
 const backupBody = "the ledger, whole"
 
-// fixture is a keeper over a place, with a clock of its own. Its backups are a label in JSON and the text whole.
+// fixture is a Scheduler with a fake clock. Its backups consist of a JSON header followed by backupBody.
 type fixture struct {
 	*Scheduler
 	now     time.Time
@@ -26,7 +26,7 @@ type fixture struct {
 	since   time.Time
 	seq     uint64
 	taken   int
-	takeErr error // of the next backup, in its middle
+	takeErr error // if set, backups fail with this error after writing their data
 	log     strings.Builder
 }
 
@@ -66,7 +66,7 @@ func newFixture(location Location) *fixture {
 	return w
 }
 
-// runHours runs the keeper once an hour.
+// runHours advances the clock by the given number of hours, and runs the scheduler after each hour.
 func (w *fixture) runHours(t *testing.T, hours int) {
 	t.Helper()
 	for range hours {
@@ -91,7 +91,7 @@ func (w *fixture) files(t *testing.T) []string {
 	return slices.DeleteFunc(names, func(name string) bool { return name == ownerFileName })
 }
 
-// TestScheduler_keepsScheduleAcrossLeaderChanges takes backups by schedule, over two nodes that lead in turn.
+// Two nodes take turns as the leader.
 func TestScheduler_keepsScheduleAcrossLeaderChanges(t *testing.T) {
 	location := Directory{Path: t.TempDir(), AllowLocalDisk: true}
 	first, second := newFixture(location), newFixture(location)
@@ -118,7 +118,7 @@ func TestScheduler_keepsScheduleAcrossLeaderChanges(t *testing.T) {
 	for _, name := range []string{".1.partial", ".2.partial"} {
 		started := second.now.Add(-3 * time.Hour)
 		if name == ".2.partial" {
-			started = second.now // another node may still write it
+			started = second.now // another node may still be writing this file
 		}
 		if err := os.WriteFile(filepath.Join(location.Path, backupFileName("eu", started)+name), nil, 0o600); err != nil {
 			t.Fatal(err)
@@ -147,7 +147,7 @@ func TestScheduler_replacesLostBackup(t *testing.T) {
 	}
 }
 
-// TestScheduler_ignoresInvalidBackups: an invalid file never counts as a backup, and never displaces a valid one.
+// An invalid file never counts as a backup and never displaces a valid one.
 func TestScheduler_ignoresInvalidBackups(t *testing.T) {
 	location := Directory{Path: t.TempDir(), AllowLocalDisk: true}
 	w := newFixture(location)
@@ -170,7 +170,7 @@ func TestScheduler_ignoresInvalidBackups(t *testing.T) {
 		t.Errorf("the newest proven one is of %s", time.Unix(got, 0))
 	}
 
-	// A node that begins to lead does not trust what it finds.
+	// A new leader verifies the newest backup instead of trusting it.
 	if err := os.WriteFile(filepath.Join(location.Path, good[0]), []byte("the ledger"), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -181,7 +181,6 @@ func TestScheduler_ignoresInvalidBackups(t *testing.T) {
 	}
 }
 
-// TestScheduler_rejectsLocationOfOtherRegionOrCluster: backups of two regions, or of two clusters, never mix.
 func TestScheduler_rejectsLocationOfOtherRegionOrCluster(t *testing.T) {
 	location := Directory{Path: t.TempDir(), AllowLocalDisk: true}
 	newFixture(location).run(t)
@@ -194,7 +193,7 @@ func TestScheduler_rejectsLocationOfOtherRegionOrCluster(t *testing.T) {
 	}
 }
 
-// TestDirectory_rejectsUnmountedPath: a mounted directory that is gone leaves an empty one on the node's own disk.
+// A file system that is not mounted leaves an empty mount point on the node's own disk.
 func TestDirectory_rejectsUnmountedPath(t *testing.T) {
 	w := newFixture(Directory{Path: "/etc"})
 	if err := w.Run(t.Context()); err == nil || !strings.Contains(err.Error(), "own disk") || w.taken != 0 {
@@ -206,12 +205,12 @@ func TestDirectory_rejectsUnmountedPath(t *testing.T) {
 	}
 }
 
-// hangingLocation is a place whose server is gone: no call returns.
+// hangingLocation simulates an unreachable file server. Its Open method never returns.
 type hangingLocation struct{ Location }
 
 func (hangingLocation) Open(context.Context, string) (io.ReadCloser, error) { select {} }
 
-// TestScheduler_doesNotWaitForHangingLocation: the leader's other jobs, and the end of the process, do not wait for a place that hangs.
+// A location that hangs must not block the leader's other jobs or the shutdown of the process.
 func TestScheduler_doesNotWaitForHangingLocation(t *testing.T) {
 	w := newFixture(hangingLocation{Directory{Path: t.TempDir(), AllowLocalDisk: true}})
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
@@ -224,7 +223,7 @@ func TestScheduler_doesNotWaitForHangingLocation(t *testing.T) {
 	}
 }
 
-// faultyLocation is a place in which some operations fail.
+// faultyLocation is a Location in which some operations fail.
 type faultyLocation struct {
 	Location
 	injectErr func(op, name string) error
@@ -251,7 +250,8 @@ func (f faultyLocation) Delete(ctx context.Context, name string) error {
 	return f.Location.Delete(ctx, name)
 }
 
-// newFailingLocation returns a place in which one operation fails for all backups, or for those named.
+// newFailingLocation returns a Location in which the operation failOp fails for the named files. If no names are given,
+// it fails for all files except the owner file.
 func newFailingLocation(location Location, failOp string, names ...string) Location {
 	return faultyLocation{location, func(op, name string) error {
 		if op == failOp && name != ownerFileName && (names == nil || slices.Contains(names, name)) {
@@ -277,7 +277,7 @@ func TestScheduler_continuesPruningAfterErrors(t *testing.T) {
 	}
 }
 
-// Backups on request can keep the schedule from ever being due. They must expire anyway.
+// Frequent manual backups can prevent a scheduled backup from ever being due. They must still expire.
 func TestScheduler_prunesAfterManualBackups(t *testing.T) {
 	w := newFixture(Directory{Path: t.TempDir(), AllowLocalDisk: true})
 	for range 8 {

@@ -13,7 +13,7 @@ import (
 	"domicile/internal/seal"
 )
 
-// Header is what the first line of a backup says about its ledger.
+// Header is the first line of a backup. It identifies the ledger that the backup was taken from.
 type Header struct {
 	Region  string
 	Cluster string
@@ -21,15 +21,15 @@ type Header struct {
 	Founded time.Time
 }
 
-// Lineage distinguishes a ledger from others with the same cluster id.
+// Lineage distinguishes a ledger from other ledgers with the same cluster ID.
 type Lineage struct {
 	Founded  time.Time // see state.View.Founded; zero for a ledger that was upgraded from level 8 or below
-	Restored bool      // an operator restored the ledger, and confirmed that it is the real one
-	Since    time.Time // no backup of this ledger is older; the founding time, or when its oldest known node joined
-	Seq      uint64    // of a confirmed view, so no existing backup of this ledger has a higher one, unless it was restored
+	Restored bool      // an operator restored the ledger and confirmed that it is the real region
+	Since    time.Time // founding time, or when the oldest known node joined; no backup of this ledger is older
+	Seq      uint64    // seq of a confirmed view; no backup of this ledger has a higher one unless the ledger was restored
 }
 
-// ReadLineage returns the lineage of the ledger as a node has it.
+// ReadLineage returns the lineage of the ledger, based on a confirmed view.
 func ReadLineage(ctx context.Context, viewer state.Viewer) (Lineage, error) {
 	view, err := viewer.View(ctx, state.Confirmed())
 	if err != nil {
@@ -47,7 +47,7 @@ func ReadLineage(ctx context.Context, viewer state.Viewer) (Lineage, error) {
 		l.Founded, since = view.Founded().UTC(), view.Founded()
 	}
 	l.Since = since.UTC()
-	// The entry expires, but long after the restored ledger has a backup of its own.
+	// The audit entry eventually expires, but by then the restored ledger has long had backups of its own.
 	for row := range view.RegionAudit() {
 		if l.Restored = row.Event == "region.restored"; l.Restored {
 			break
@@ -56,7 +56,7 @@ func ReadLineage(ctx context.Context, viewer state.Viewer) (Lineage, error) {
 	return l, nil
 }
 
-// EarlierRegionError reports that the location has backups of an earlier ledger of this cluster.
+// EarlierRegionError reports that the location contains backups of an earlier ledger with this cluster ID.
 type EarlierRegionError struct {
 	Location string
 	Newest   Backup
@@ -68,7 +68,7 @@ func (e *EarlierRegionError) Error() string {
 		"To go on without its data, and keep its backups: domicile backup start-over --config FILE", e.Location, e.Newest.Name)
 }
 
-// readHeader reads the first line of a backup.
+// readHeader reads the header of the named backup.
 func (s *Store) readHeader(ctx context.Context, name string) (Header, error) {
 	file, err := s.Location.Open(ctx, name)
 	if err != nil {
@@ -82,7 +82,8 @@ func (s *Store) readHeader(ctx context.Context, name string) (Header, error) {
 	return header, nil
 }
 
-// isDamaged reports whether an error of label means that the file is no backup, and not that it could not be read.
+// isDamaged reports whether an error from readHeader means that the file is not a valid backup, rather than that it
+// could not be read.
 func isDamaged(err error) bool { return errors.Is(err, seal.ErrNotAuthentic) }
 
 func (s *Store) belongsToCluster(header Header) bool {
@@ -93,14 +94,14 @@ func (s *Store) belongsToLedger(header Header, lineage Lineage) bool {
 	return s.belongsToCluster(header) && header.Founded.Equal(lineage.Founded) && !lineage.isBehind(header)
 }
 
-// isBehind reports whether a backup has more changes than a ledger without a founding time. Only that shows that such a ledger was
-// bootstrapped empty, by an earlier release.
+// isBehind reports whether the ledger has no founding time, was not restored, and has fewer changes than the backup.
+// This is the only sign that an earlier release bootstrapped the ledger empty.
 func (l Lineage) isBehind(backup Header) bool {
 	return l.Founded.IsZero() && !l.Restored && backup.Seq > l.Seq
 }
 
-// checkMayWrite returns an error unless the ledger may write to the location. The error is an *EarlierRegionError if the location has a backup of
-// another ledger without a keep file, and none of this ledger.
+// checkMayWrite returns an error unless the ledger may write to the location. The error is an *EarlierRegionError if
+// the location contains no backup of this ledger, but does contain a backup of another ledger that has no keep file.
 func (s *Store) checkMayWrite(ctx context.Context) (listing, Lineage, error) {
 	if err := claimLocation(ctx, s.Location, s.Identity); err != nil {
 		return listing{}, Lineage{}, err
@@ -113,14 +114,14 @@ func (s *Store) checkMayWrite(ctx context.Context) (listing, Lineage, error) {
 	if err != nil || lineage.Restored || len(c.withoutKeepFile()) == 0 {
 		return c, lineage, err
 	}
-	upgraded := lineage.Founded.IsZero() // Such a ledger is stopped only by proof that it is empty.
+	upgraded := lineage.Founded.IsZero() // An upgraded ledger is blocked only if there is proof that it was bootstrapped empty.
 	var earlierErr, readErr error
 	for _, b := range c.backups {
 		header, err := s.readHeader(ctx, b.Name)
 		switch {
 		case isDamaged(err), err != nil && (upgraded || c.hasKeepFile(b)):
 		case err != nil:
-			readErr = err // It may be of either ledger.
+			readErr = err // The backup could belong to either ledger.
 		case s.belongsToLedger(header, lineage):
 			return c, lineage, nil
 		case earlierErr == nil && s.belongsToCluster(header) && !c.hasKeepFile(b) && (!upgraded || lineage.isBehind(header)):

@@ -22,7 +22,7 @@ import (
 	"domicile/fsm/state"
 )
 
-// newLostRegion returns a region that has left three backups in a directory.
+// newLostRegion returns a region that has written three backups to a directory, and the names of those backups.
 func newLostRegion(t *testing.T) (lost *fixture, backups []string) {
 	t.Helper()
 	lost = newFixture(Directory{Path: t.TempDir(), AllowLocalDisk: true})
@@ -39,7 +39,7 @@ func (w *fixture) newSuccessor() *fixture {
 	return next
 }
 
-// nextLeader returns a node of the same region that has nothing but the ledger.
+// nextLeader returns another node of the same region. It has the same ledger and location, but a new scheduler.
 func (w *fixture) nextLeader() *fixture {
 	next := newFixture(w.Location)
 	next.now, next.lineage, next.seq = w.now, w.lineage, w.seq
@@ -63,7 +63,7 @@ func (w *fixture) wantFiles(t *testing.T, names []string) {
 	}
 }
 
-// wantBlocked checks the metric that the alert uses.
+// wantBlocked checks the reason reported by the domicile_backup_blocked metric, which the alert uses.
 func (w *fixture) wantBlocked(t *testing.T, want BlockReason) {
 	t.Helper()
 	registry := prometheus.NewPedanticRegistry()
@@ -116,7 +116,8 @@ func TestScheduler_emptySuccessorWritesNothing(t *testing.T) {
 	empty.wantBlocked(t, "")
 }
 
-// An empty directory, such as a mount point without its mount, does not lift the protection of the real one.
+// Passing the check in an empty directory, such as an unmounted mount point, must not disable the check for the real
+// location.
 func TestScheduler_checksEachLocation(t *testing.T) {
 	lost, backups := newLostRegion(t)
 	empty := lost.newSuccessor()
@@ -165,7 +166,7 @@ func TestStartOver_worksOnceAndKeepsEarlierBackups(t *testing.T) {
 	wantEarlierRegionError(t, (&BootstrapGuard{Store: third.Store}).Check(t.Context()), all[0].Name)
 	wantEarlierRegionError(t, third.Run(t.Context()), all[0].Name)
 
-	// Each region is restored in turn. Neither deletes the first one's backups, nor the other's.
+	// Restore each region in turn. Neither may delete the backups that have keep files, or those of the other region.
 	for _, restored := range []*fixture{first.nextLeader(), second.nextLeader()} {
 		restored.now, restored.lineage.Restored = third.now, true
 		restored.runHours(t, 5)
@@ -180,7 +181,8 @@ func TestStartOver_worksOnceAndKeepsEarlierBackups(t *testing.T) {
 	}
 }
 
-// The backup after start-over is what uses the override up, so it must not wait for the schedule, or inherit a keep file.
+// The first backup after start-over uses up the override, so it must not wait for the schedule or inherit an existing
+// keep file.
 func TestStartOver_nextBackupIsTakenImmediately(t *testing.T) {
 	w, _ := newLostRegion(t)
 	w.startOver(t)
@@ -196,7 +198,7 @@ func TestScheduler_doesNotBlockRestoredOrUpgradedRegions(t *testing.T) {
 		lost, backups := newLostRegion(t)
 		w := lost.nextLeader()
 		w.lineage = lineage
-		w.run(t) // The other region's backup is fresh, and must not count.
+		w.run(t) // The other region's backup is recent, but must not count as this region's.
 		w.now = w.now.Add(time.Minute)
 		w.runHours(t, 5)
 		w.wantFiles(t, backups)
@@ -259,7 +261,7 @@ func TestScheduler_deletesExpiredArchivedBackups(t *testing.T) {
 func TestScheduler_keepsArchivedBackupsOlderThanLedger(t *testing.T) {
 	lost, backups := newLostRegion(t)
 	empty := lost.newSuccessor()
-	empty.lineage = Lineage{} // An earlier release bootstrapped it.
+	empty.lineage = Lineage{} // An earlier release bootstrapped this ledger.
 	empty.Location = faultyLocation{lost.Location, func(op, name string) error {
 		if op == "open" && slices.Contains(backups, name) {
 			return errArchived
@@ -334,7 +336,7 @@ func TestBootstrapGuard_blocksWhileBackupsExist(t *testing.T) {
 	if err := guard.Check(t.Context()); err != nil || !strings.Contains(w.log.String(), "injected fault") {
 		t.Errorf("an unreadable location: %v; log: %s", err, &w.log)
 	}
-	// Listing the backups is enough, and a later outage does not make the node forget them.
+	// Listing the backups is enough to block bootstrapping, and the guard keeps blocking during a later outage.
 	for _, location := range []Location{newFailingLocation(lost.Location, "open"), lost.Location, newFailingLocation(lost.Location, "list")} {
 		w.Location = location
 		wantEarlierRegionError(t, guard.Check(t.Context()), backups[2])

@@ -11,15 +11,16 @@ import (
 	"domicile/internal/seal"
 )
 
-// Location is where backups are kept. A missing file is fs.ErrNotExist.
+// Location is a storage backend for backups. For a missing file, its methods return an error that matches
+// fs.ErrNotExist.
 type Location interface {
 	// List returns the names of the files.
 	List(ctx context.Context) ([]string, error)
-	// Create begins a file, which appears once it is closed without an error.
+	// Create starts writing a file. The file becomes visible once it has been closed without an error.
 	Create(ctx context.Context, name string) (File, error)
 	Open(ctx context.Context, name string) (io.ReadCloser, error)
 	Delete(ctx context.Context, name string) error
-	// String is how people name the place.
+	// String returns the path or URL of the location, for use in messages.
 	String() string
 }
 
@@ -29,19 +30,20 @@ type File interface {
 	Abort() // discards the file; does nothing after Close
 }
 
-// ownerFileName is the file that names the region and cluster that own a place.
+// ownerFileName is the name of the file that records which region and cluster own a location.
 const ownerFileName = "domicile-backups.json"
 
-// locationOwner is the content of that file.
+// locationOwner is the content of the owner file.
 type locationOwner struct {
 	Region  string `json:"region"`
 	Cluster string `json:"cluster"`
 }
 
-// maxOwnerFileSize is how much of the file is read.
+// maxOwnerFileSize is the maximum number of bytes that are read from the owner file.
 const maxOwnerFileSize = 4 << 10
 
-// claimLocation makes sure that a place is for the backups of this region and cluster, and marks a new one.
+// claimLocation checks that the location belongs to this region and cluster. If the location has no owner file yet, it
+// writes one.
 func claimLocation(ctx context.Context, location Location, identity seal.Identity) error {
 	err := compareOwner(ctx, location, identity)
 	if !errors.Is(err, fs.ErrNotExist) {
@@ -54,10 +56,10 @@ func claimLocation(ctx context.Context, location Location, identity seal.Identit
 	if err := writeFile(ctx, location, ownerFileName, append(text, '\n')); err != nil {
 		return fmt.Errorf("mark %s: %w", location, err)
 	}
-	return compareOwner(ctx, location, identity) // Another region may have been faster.
+	return compareOwner(ctx, location, identity) // Another region may have claimed the location at the same time.
 }
 
-// checkOwner is claim without writing: a place without a mark passes.
+// checkOwner is like claimLocation, but does not write. It accepts a location that has no owner file.
 func checkOwner(ctx context.Context, location Location, identity seal.Identity) error {
 	if err := compareOwner(ctx, location, identity); !errors.Is(err, fs.ErrNotExist) {
 		return err

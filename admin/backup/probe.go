@@ -9,7 +9,7 @@ import (
 	"domicile/internal/seal"
 )
 
-// Check returns an error if backups would fail, as far as that shows without writing.
+// Check looks for problems that would make backups fail, without writing to the location.
 func (s *Store) Check(ctx context.Context) error {
 	return s.withTimeout(ctx, QuickTimeout, func(ctx context.Context) error {
 		if _, err := s.listFiles(ctx); err != nil {
@@ -24,7 +24,7 @@ func (s *Store) Check(ctx context.Context) error {
 	})
 }
 
-// Probe runs Check, and then writes, reads and deletes a small file. It does not claim the location.
+// Probe runs Check and then writes, reads and deletes a small file. It does not claim the location.
 func (s *Store) Probe(ctx context.Context) error {
 	if err := s.Check(ctx); err != nil {
 		return err
@@ -58,7 +58,8 @@ func (s *Store) readProbe(ctx context.Context, name string) error {
 	return err
 }
 
-// IsOnDataVolume reports whether the location is a directory on the volume of the node's data. It reports false if it cannot tell.
+// IsOnDataVolume reports whether the location is a directory on the same volume as the node's data directory. It
+// returns false if that cannot be determined.
 func (s *Store) IsOnDataVolume(ctx context.Context) bool {
 	d, ok := s.Location.(Directory)
 	var same bool
@@ -68,13 +69,14 @@ func (s *Store) IsOnDataVolume(ctx context.Context) bool {
 	}) == nil && same
 }
 
-// IsVersioned reports whether a deletion has left a delete marker, and so an old version, in a bucket.
+// IsVersioned reports whether the location is a bucket in which a deletion has left a delete marker, which means that
+// old versions are kept.
 func (s *Store) IsVersioned() bool {
 	b, ok := s.Location.(*Bucket)
 	return ok && b.versioned.Load()
 }
 
-// The warnings that go with IsOnDataVolume and IsVersioned.
+// Warnings to show when IsOnDataVolume or IsVersioned returns true.
 const (
 	DataVolumeWarning = "backup.to is on the same volume as data_dir, so the backups would be lost with this node's data: " +
 		"use a bucket, or a file system that all nodes mount"

@@ -28,7 +28,7 @@ func TestProbe(t *testing.T) {
 	}
 }
 
-// Not even root may write to /proc/sys, as on a read-only mount.
+// Not even root can create files in /proc/sys, so it stands in for a read-only mount.
 func TestCheck_rejectsUnwritableDirectory(t *testing.T) {
 	if err := newFixture(Directory{Path: "/proc/sys"}).Check(t.Context()); err == nil || !strings.Contains(err.Error(), "/proc/sys") {
 		t.Errorf("got %v", err)
@@ -36,7 +36,7 @@ func TestCheck_rejectsUnwritableDirectory(t *testing.T) {
 }
 
 func TestIsOnDataVolume(t *testing.T) {
-	// /dev/shm is a file system of its own, as a data volume is.
+	// /dev/shm is a separate file system, like a data volume.
 	volume, err := os.MkdirTemp("/dev/shm", "domicile-")
 	if err != nil {
 		t.Fatal(err)
@@ -47,6 +47,6 @@ func TestIsOnDataVolume(t *testing.T) {
 		if got := w.IsOnDataVolume(t.Context()); got != want {
 			t.Errorf("with the data in %s: got %t", data, got)
 		}
-		w.run(t) // It is a warning only.
+		w.run(t) // Sharing the volume causes only a warning, so backups still succeed.
 	}
 }

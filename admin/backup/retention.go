@@ -6,10 +6,10 @@ import (
 	"time"
 )
 
-// Backup is a backup in a place.
+// Backup identifies a backup file in a location.
 type Backup struct {
 	Name string
-	At   time.Time // when it was taken
+	At   time.Time // when the backup was taken
 }
 
 const (
@@ -17,12 +17,13 @@ const (
 	timeFormat = "20060102T150405Z"
 )
 
-// backupFileName names the file of a backup: region, and when it was taken, in UTC.
+// backupFileName returns the file name of a backup, which consists of the region and the UTC time at which it was
+// taken.
 func backupFileName(region string, at time.Time) string {
 	return region + "-" + at.UTC().Format(timeFormat) + extension
 }
 
-// parseBackupNames returns the backups of a region among the names of files, the newest first.
+// parseBackupNames returns the region's backups among the given file names, newest first.
 func parseBackupNames(names []string, region string) (files []Backup) {
 	for _, name := range names {
 		rest, hasPrefix := strings.CutPrefix(name, region+"-")
@@ -35,7 +36,7 @@ func parseBackupNames(names []string, region string) (files []Backup) {
 	return files
 }
 
-// findAbandoned returns the files of backups that a node began long ago and never finished, because it was killed.
+// findAbandoned returns the names of old partial backups, which a node leaves behind if it is killed while writing.
 func findAbandoned(names []string, region string, now time.Time) (files []string) {
 	for _, name := range names {
 		base, _, _ := strings.Cut(name, extension+".")
@@ -47,7 +48,8 @@ func findAbandoned(names []string, region string, now time.Time) (files []string
 	return files
 }
 
-// Retention says for how long backups are kept: all of the last Hours, one of each of the last Days, and one of each of the last Weeks.
+// Retention specifies how long backups are kept. All backups are kept for Hours hours, one per day for Days days, and
+// one per week for Weeks weeks.
 type Retention struct{ Hours, Days, Weeks int }
 
 const (
@@ -55,12 +57,12 @@ const (
 	week = 7 * day
 )
 
-// maxAge returns the longest of the three periods.
+// maxAge returns the longest of the three retention periods.
 func (r Retention) maxAge() time.Duration {
 	return max(time.Duration(r.Hours)*time.Hour, time.Duration(r.Days)*day, time.Duration(r.Weeks)*week)
 }
 
-// selectExpired returns the backups to delete. They are sorted newest first, and the newest always stays.
+// selectExpired returns the backups to delete. The files must be sorted newest first. The newest backup is always kept.
 func (r Retention) selectExpired(files []Backup, now time.Time) (expired []Backup) {
 	type period struct {
 		begin  time.Time

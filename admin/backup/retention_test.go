@@ -11,7 +11,7 @@ var start = time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC)
 
 func backupAt(at time.Time) Backup { return Backup{backupFileName("eu", at), at} }
 
-// TestRetention_keepsHourlyDailyAndWeeklyBackups simulates a year of hourly backups: the promised ones remain.
+// This test simulates a year of hourly backups and checks which ones remain.
 func TestRetention_keepsHourlyDailyAndWeeklyBackups(t *testing.T) {
 	keep := Retention{Hours: 48, Days: 30, Weeks: 12}
 	var files []Backup
@@ -42,7 +42,7 @@ func TestRetention_keepsHourlyDailyAndWeeklyBackups(t *testing.T) {
 	}
 }
 
-// TestRetention_alwaysKeepsNewestBackup: however old all of them are, and whatever is kept.
+// The newest backup is kept regardless of its age and of the retention settings.
 func TestRetention_alwaysKeepsNewestBackup(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	for range 1000 {
@@ -59,7 +59,7 @@ func TestRetention_alwaysKeepsNewestBackup(t *testing.T) {
 	}
 }
 
-// TestParseBackupNames_ignoresOtherFiles: only files of ours are backups, so nothing else is ever deleted.
+// Only this region's backup files are recognized, so no other file is ever deleted.
 func TestParseBackupNames_ignoresOtherFiles(t *testing.T) {
 	later, earlier := backupFileName("eu", start.Add(time.Hour)), backupFileName("eu", start)
 	names := []string{

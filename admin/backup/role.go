@@ -13,14 +13,14 @@ import (
 	"domicile/internal/egress"
 )
 
-// The sources of role credentials, as the configuration names them.
+// Sources of role credentials. The values are those used in the configuration.
 const (
 	WebIdentity = "web_identity"
 	Container   = "container"
 	Instance    = "instance"
 )
 
-// The variables that Kubernetes and Amazon ECS set for a role.
+// Environment variables that Kubernetes and Amazon ECS set for a role.
 const (
 	envTokenFile   = "AWS_WEB_IDENTITY_TOKEN_FILE"
 	envRoleARN     = "AWS_ROLE_ARN"
@@ -32,12 +32,13 @@ const (
 // Role is a source of temporary credentials for a bucket.
 type Role struct {
 	Source   string // WebIdentity, Container or Instance
-	Endpoint string // scheme and host that replace the source's default; "": the default
-	Region   string // the bucket's region; "": unknown
+	Endpoint string // scheme and host to use instead of the source's default; optional
+	Region   string // S3 region of the bucket, or empty if unknown
 }
 
-// roleSources has a row for each source. minio-go selects the source by the environment, so the variables that it prefers must be unset.
-// Otherwise it would send one source's token to another's endpoint.
+// roleSources describes each source of credentials. minio-go chooses the source based on environment variables, so the
+// variables of the sources that it prefers must be unset. Otherwise it would send one source's token to another
+// source's endpoint.
 var roleSources = map[string]struct {
 	unset []string
 	url   func(Role) (string, error)
@@ -49,7 +50,7 @@ var roleSources = map[string]struct {
 	}},
 }
 
-// URL returns the endpoint that provides the credentials. It does not call it.
+// URL returns the endpoint that provides the credentials. It does not contact the endpoint.
 func (r Role) URL() (*url.URL, error) {
 	source, ok := roleSources[r.Source]
 	if !ok {
@@ -102,11 +103,12 @@ func (r Role) containerURL() (string, error) {
 	}
 }
 
-// roleProvider is minio-go's provider with errors that name the role. An incomplete environment fails the backups, not the node's start.
+// roleProvider wraps minio-go's IAM provider so that errors name the role. If the environment is incomplete, backups
+// fail but the node still starts.
 type roleProvider struct {
 	credentials.IAM
 	source string
-	err    error // of Role.URL
+	err    error // error from Role.URL
 }
 
 func (r Role) credentials() *credentials.Credentials {

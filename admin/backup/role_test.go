@@ -21,14 +21,14 @@ import (
 
 const envContainerToken, envContainerTokenFile = "AWS_CONTAINER_AUTHORIZATION_TOKEN", "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"
 
-// setEnv sets the given variables, and clears all others that a role reads.
+// setEnv sets the given environment variables and clears all others that affect role credentials.
 func setEnv(t *testing.T, env map[string]string) {
 	for _, name := range []string{envTokenFile, envRoleARN, envRegion, envRelativeURI, envFullURI, envContainerToken, envContainerTokenFile} {
 		t.Setenv(name, env[name])
 	}
 }
 
-// credentialServer imitates all three sources on loopback.
+// credentialServer is a loopback server that simulates all three credential sources.
 type credentialServer struct {
 	*httptest.Server
 	requests, issued atomic.Int64
@@ -145,7 +145,7 @@ func TestRole_errorsExplainCause(t *testing.T) {
 	}
 }
 
-// URL only builds a string, so nothing is called here.
+// Role.URL only builds a string, so this test sends no requests.
 func TestRole_tokenServiceIsRegional(t *testing.T) {
 	setEnv(t, map[string]string{envTokenFile: "token", envRoleARN: "role"})
 	for location, want := range map[string]string{

@@ -17,25 +17,25 @@ import (
 // Latest selects the newest backup in Store.Select.
 const Latest = "latest"
 
-// Index returns the index of the backup with a name, or of the last one before a time; -1 if there is none. The backups are sorted newest
-// first.
+// Index returns the index of the backup that wanted selects, or -1 if there is none. wanted is either a file name or a
+// time, which selects the last backup taken at or before it. The backups must be sorted newest first.
 func Index(backups []Backup, wanted string) int {
 	before, parseErr := text.ParseTime(wanted)
-	if strings.Count(wanted, ":") == 1 { // A time without seconds, as in lists, includes the whole minute.
+	if strings.Count(wanted, ":") == 1 { // A time without seconds, as shown in lists, includes the whole minute.
 		before = before.Add(time.Minute - time.Second)
 	}
 	return slices.IndexFunc(backups, func(b Backup) bool { return b.Name == wanted || parseErr == nil && !b.At.After(before) })
 }
 
-// Entry is a backup with its first line.
+// Entry is a backup together with its header.
 type Entry struct {
 	Backup
 	Header      Header
-	HasKeepFile bool  // it has a keep file
-	Err         error // why Label is unknown
+	HasKeepFile bool
+	Err         error // error from reading the header
 }
 
-// Inventory returns the backups of the region with their first lines, the newest first.
+// Inventory returns the region's backups with their headers, newest first.
 func (s *Store) Inventory(ctx context.Context) ([]Entry, error) {
 	c, err := s.listFilesWithTimeout(ctx)
 	if err != nil {
@@ -44,7 +44,7 @@ func (s *Store) Inventory(ctx context.Context) ([]Entry, error) {
 	return s.readEntries(ctx, c, c.backups)
 }
 
-// parallelReads is how many first lines are read at the same time.
+// parallelReads is the number of headers that are read concurrently.
 const parallelReads = 8
 
 func (s *Store) readEntries(ctx context.Context, c listing, backups []Backup) ([]Entry, error) {
@@ -66,12 +66,11 @@ func (s *Store) readEntries(ctx context.Context, c listing, backups []Backup) ([
 	return entries, nil
 }
 
-// Discontinuity reports that the selected backup is of another ledger than an older backup.
+// Discontinuity reports that the selected backup and an older backup belong to different ledgers.
 type Discontinuity struct {
 	Selected, Older Entry
-	// Serious is set if the older backup has more changes, no operator has started over since, and the selection was not by name.
-	// The selected backup is then probably of a
-	// region that was bootstrapped by accident.
+	// Serious is set if the older backup has more changes, no operator has run start-over since, and the backup was not
+	// selected by name. In that case the selected backup is probably from a region that was bootstrapped by accident.
 	Serious bool
 }
 
@@ -80,7 +79,8 @@ func (d *Discontinuity) String() string {
 		d.Selected.Name, d.Selected.Header.Seq, d.Older.Name, d.Older.Header.Seq)
 }
 
-// Select finds a backup by its name, the last one before a time, or the newest for Latest.
+// Select finds a backup. wanted is a file name, a time (for the last backup taken up to then), or Latest. The
+// Discontinuity is non-nil if an older backup belongs to a different ledger.
 func (s *Store) Select(ctx context.Context, wanted string) (Backup, *Discontinuity, error) {
 	c, err := s.listFilesWithTimeout(ctx)
 	if err != nil {
@@ -97,7 +97,7 @@ func (s *Store) Select(ctx context.Context, wanted string) (Backup, *Discontinui
 		}
 	}
 	entries, err := s.readEntries(ctx, c, c.backups[i:])
-	if c.backups[i].Name == wanted { // The operator has chosen, so nothing but a warning stands in the way.
+	if c.backups[i].Name == wanted { // The operator chose this backup by name, so a discontinuity is only a warning.
 		if err != nil || entries[0].Err != nil {
 			return c.backups[i], nil, nil
 		}
@@ -111,7 +111,8 @@ func (s *Store) Select(ctx context.Context, wanted string) (Backup, *Discontinui
 		return Backup{}, nil, err
 	}
 	for j, e := range entries {
-		// An older backup that was just deleted, or is damaged or archived, is no alternative. Any other might be.
+		// An older backup that was just deleted, or is damaged or archived, cannot be restored and is ignored. Any
+		// other unreadable backup might be the better choice.
 		if e.Err != nil && (j == 0 || !isDamaged(e.Err) && !errors.Is(e.Err, fs.ErrNotExist) && !errors.Is(e.Err, errArchived)) {
 			return Backup{}, nil, fmt.Errorf("%w; select a backup by its name", e.Err)
 		}
@@ -119,7 +120,8 @@ func (s *Store) Select(ctx context.Context, wanted string) (Backup, *Discontinui
 	return entries[0].Backup, s.findDiscontinuity(entries[0], entries[1:]), nil
 }
 
-// findDiscontinuity looks for the last backup of another ledger among the older ones.
+// findDiscontinuity looks for an older backup that belongs to a different ledger. It returns the newest serious case,
+// or else the newest case, or nil.
 func (s *Store) findDiscontinuity(selected Entry, older []Entry) *Discontinuity {
 	var first *Discontinuity
 	newer := selected
@@ -127,7 +129,7 @@ func (s *Store) findDiscontinuity(selected Entry, older []Entry) *Discontinuity 
 		if e.Err != nil || !s.belongsToCluster(e.Header) {
 			continue
 		}
-		// Ledgers without a founding time differ only in that the seq falls.
+		// Ledgers without a founding time can be told apart only by a seq that decreases from one backup to the next.
 		other := !e.Header.Founded.Equal(selected.Header.Founded) || e.Header.Founded.IsZero() && e.Header.Seq > newer.Header.Seq
 		switch newer = e; {
 		case other && !e.HasKeepFile && e.Header.Seq > selected.Header.Seq:

@@ -9,7 +9,7 @@ import (
 func TestSelect_warnsAboutBackupOfEmptyRegion(t *testing.T) {
 	for name, test := range map[string]struct {
 		lost, next Lineage
-		seq        uint64 // of the next region
+		seq        uint64 // initial seq of the successor region
 		startOver  bool
 		want       string
 	}{
@@ -33,7 +33,7 @@ func TestSelect_warnsAboutBackupOfEmptyRegion(t *testing.T) {
 				w.startOver(t)
 			}
 			if test.next == (Lineage{}) {
-				w.Store.Lineage = nil // An earlier release checks nothing.
+				w.Store.Lineage = nil // Earlier releases do not check the lineage.
 			}
 			w.runHours(t, 3)
 			newest := backupFileName("eu", w.now)
@@ -81,7 +81,7 @@ func FuzzIndex(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, wanted string) {
-		// If the newer backup is old enough, the older one alone is too.
+		// A time that selects the newer backup must select the older one when the newer one is removed.
 		if Index(backups, wanted) == 0 && wanted != backups[0].Name && Index(backups[1:], wanted) != 0 {
 			t.Errorf("%q selects only the newer backup", wanted)
 		}

@@ -8,8 +8,8 @@ import (
 
 const keepFileContent = "Domicile never deletes the backup with this name, and it does not keep an empty region from bootstrapping.\n"
 
-// StartOver writes a keep file for each backup that has none, and returns those backups. It calls agree with them first, and changes
-// nothing if that returns an error. progress gets the number of files written so far.
+// StartOver writes a keep file for each backup that has none, and returns those backups. It first passes them to
+// confirm, and changes nothing if confirm returns an error. It calls progress with the number of files written so far.
 func (s *Store) StartOver(ctx context.Context, confirm func([]Backup) error, progress func(done int)) ([]Backup, error) {
 	var c listing
 	err := s.withTimeout(ctx, QuickTimeout, func(ctx context.Context) (err error) {
@@ -28,7 +28,7 @@ func (s *Store) StartOver(ctx context.Context, confirm func([]Backup) error, pro
 	if err := confirm(backups); err != nil {
 		return nil, err
 	}
-	// The newest comes last, so an interrupted run leaves the nodes naming the right backup to restore.
+	// Handle the newest backup last, so that after an interruption the nodes still suggest the right backup to restore.
 	for i, b := range slices.Backward(backups) {
 		err := s.withTimeout(ctx, writeTimeout, func(ctx context.Context) error {
 			return writeFile(ctx, s.Location, keepFileName(b), []byte(keepFileContent))

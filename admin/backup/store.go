@@ -14,24 +14,25 @@ import (
 	"domicile/internal/seal"
 )
 
-// Store is where a region's backups are, and how they are opened.
+// Store reads and writes a region's backups in a Location.
 type Store struct {
 	Location Location
 	Identity seal.Identity
-	// Open returns the ledger in a backup. Its integrity is known only after it is read to the end.
+	// Open returns a reader for the ledger data in a backup. The data is not known to be intact until it has been read
+	// to the end.
 	Open func(io.Reader) (io.Reader, error)
-	// ReadKeyIDs returns the ids of the keys that a backup needs.
+	// ReadKeyIDs returns the IDs of the encryption keys that are needed to open a backup.
 	ReadKeyIDs func(io.Reader) ([]string, error)
-	// ReadHeader reads the first line of a backup. If the file is no backup, the error wraps seal.ErrNotAuthentic.
+	// ReadHeader reads the first line of a backup. If the file is not a backup, the error wraps seal.ErrNotAuthentic.
 	ReadHeader func(io.Reader) (Header, error)
-	// Lineage returns that of the running ledger. If it is nil, Add does not look for backups of another ledger.
+	// Lineage returns the lineage of the running ledger. If it is nil, Add does not look for backups of other ledgers.
 	Lineage func(context.Context) (Lineage, error)
 
-	calls  atomic.Int32 // see within
-	adding sync.Mutex   // held by Add, so that two backups of this node never get one name
+	calls  atomic.Int32 // number of running calls; see withTimeout
+	adding sync.Mutex   // held by Add so that two backups from this node never get the same name
 }
 
-// List returns the backups of the region, the newest first. It returns within QuickTimeout.
+// List returns the region's backups, newest first. It returns within QuickTimeout.
 func (s *Store) List(ctx context.Context) ([]Backup, error) {
 	c, err := s.listFilesWithTimeout(ctx)
 	return c.backups, err
@@ -49,7 +50,8 @@ func (s *Store) listFilesWithTimeout(ctx context.Context) (listing, error) {
 	return c, nil
 }
 
-// Read passes the ledger in a backup to read. The caller may use the result only if there is no error.
+// Read opens the named backup and passes its ledger data to read. The caller must discard whatever read produced if
+// Read returns an error.
 func (s *Store) Read(ctx context.Context, name string, read func(io.Reader) error) error {
 	file, err := s.Location.Open(ctx, name)
 	if err != nil {
@@ -67,7 +69,7 @@ func (s *Store) Read(ctx context.Context, name string, read func(io.Reader) erro
 	return err
 }
 
-// KeyIDs returns the ids of the keys that a backup needs.
+// KeyIDs returns the IDs of the encryption keys that are needed to open the named backup.
 func (s *Store) KeyIDs(ctx context.Context, name string) ([]string, error) {
 	file, err := s.Location.Open(ctx, name)
 	if err != nil {
@@ -77,22 +79,23 @@ func (s *Store) KeyIDs(ctx context.Context, name string) ([]string, error) {
 	return s.ReadKeyIDs(file)
 }
 
-// TakeFunc writes a backup. It is valid if Close returns no error.
+// TakeFunc writes a backup to w and closes it. The backup is valid only if Close succeeds.
 type TakeFunc func(ctx context.Context, w io.WriteCloser) error
 
-// ErrBusy is the error of Add while another call of it runs.
+// ErrBusy is returned by Add if another call to Add is in progress.
 var ErrBusy = errors.New("this node is making another backup")
 
-// Add creates a backup and verifies it. An invalid one is deleted. If the location belongs to an earlier ledger, the error is an
-// *EarlierRegionError.
+// Add creates a backup and verifies it, and deletes it if it is invalid. If the location belongs to an earlier ledger,
+// the error is an *EarlierRegionError.
 func (s *Store) Add(ctx context.Context, now time.Time, take TakeFunc) (Backup, error) {
 	return s.addWithTimeout(ctx, now, 0, take)
 }
 
-// maxAhead is how far AddWithoutWaiting may date a backup in the future.
+// maxAhead is how far in the future AddWithoutWaiting may date a backup.
 const maxAhead = time.Minute
 
-// AddWithoutWaiting is Add for a caller in the middle of a request. If this second has a backup already, it uses the next free one without waiting.
+// AddWithoutWaiting is like Add, but is meant for callers that are serving a request. If a backup already exists for
+// the current second, it uses the next free second instead of waiting for it.
 func (s *Store) AddWithoutWaiting(ctx context.Context, now time.Time, take TakeFunc) (Backup, error) {
 	return s.addWithTimeout(ctx, now, maxAhead, take)
 }
@@ -145,12 +148,12 @@ func (s *Store) write(ctx context.Context, b Backup, take TakeFunc) error {
 	return nil
 }
 
-// hasBackupAt reports whether one of the backups was taken in the same second.
+// hasBackupAt reports whether one of the backups was taken in the same second as at.
 func hasBackupAt(files []Backup, at time.Time) bool {
 	return slices.ContainsFunc(files, func(b Backup) bool { return b.At.Unix() == at.Unix() })
 }
 
-// verifyingFile is a backup that is valid once it has been read back.
+// verifyingFile is a backup file that is verified on Close by reading it back, and is removed if that fails.
 type verifyingFile struct {
 	File
 	verify, remove func() error
@@ -161,14 +164,15 @@ func (f verifyingFile) Close() error {
 	if err := f.File.Close(); err != nil {
 		return err
 	}
-	// Another node may have replaced the file with its backup of the same second while it was read. That one must not be deleted.
+	// Try twice, because another node may have replaced the file during the read with its own backup from the same
+	// second. That backup must not be deleted.
 	if err := f.verify(); err != nil && f.verify() != nil {
 		return errors.Join(err, f.remove())
 	}
 	return nil
 }
 
-// verify reads a backup to its end, which verifies that it is complete.
+// verify reads a backup to the end to check that it is complete.
 func (s *Store) verify(ctx context.Context, b Backup) error {
 	if err := s.Read(ctx, b.Name, func(io.Reader) error { return nil }); err != nil {
 		return fmt.Errorf("read it again: %w", err)

@@ -8,21 +8,21 @@ import (
 )
 
 const (
-	// QuickTimeout limits the reads that a person or a starting node waits for.
+	// QuickTimeout is the timeout for reads that a user or a starting node is waiting for.
 	QuickTimeout = 8 * time.Second
-	// writeTimeout limits writing a small file.
+	// writeTimeout is the timeout for writing a small file.
 	writeTimeout = time.Minute
-	// runTimeout limits taking a backup, with everything that belongs to it.
+	// runTimeout is the timeout for a whole backup run, including verification and pruning.
 	runTimeout = time.Hour
-	// maxCalls limits the threads that can hang on a mount whose server is gone.
+	// maxCalls limits the number of threads that can be blocked on a mount whose server is unreachable.
 	maxCalls = 64
 )
 
-// errStuck is the error of a call that was not started, because earlier calls hang.
+// errStuck is returned for a call that was not started because earlier calls are still hanging.
 var errStuck = errors.New("still does not respond")
 
-// withTimeout runs f with a timeout. File operations ignore contexts, so f runs in a goroutine and may outlive the call. The caller may read what
-// f wrote only if the error is nil.
+// withTimeout runs f with a timeout. File operations ignore contexts, so f runs in a goroutine and may outlive the
+// call. The caller may read variables that f sets only if withTimeout returns nil.
 func (s *Store) withTimeout(ctx context.Context, timeout time.Duration, f func(context.Context) error) error {
 	if s.calls.Add(1) > maxCalls {
 		s.calls.Add(-1)

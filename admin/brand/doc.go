@@ -1,3 +1,3 @@
-// Package brand keeps the brands of organizations, and finds the one that a page or a mail shows.
-// It never stores a logo that it has not read, and never fetches one from an address.
+// Package brand manages the branding of organizations and finds the brand to use for a page or an email. It never
+// stores a logo without validating it, and never fetches a logo from a URL.
 package brand

@@ -9,13 +9,15 @@ import (
 	"domicile/internal/ui"
 )
 
-// Finder looks up brands in this node's view. If it finds none, the region's brand is used: no page or mail fails because of its brand.
+// Finder looks up brands in this node's view. It falls back to the region's brand, so that a failed lookup never breaks
+// a page or an email.
 type Finder struct {
 	Viewer state.Viewer
-	Region func() *ui.Brand // as it is at the time
+	Region func() *ui.Brand // returns the region's current brand
 }
 
-// Owner returns the organization with an id, a slug, a connection or a domain, if it has a brand.
+// Owner returns the organization that name identifies, if that organization has a brand. The name can be an
+// organization ID, a slug, a connection ID or a domain.
 func (f Finder) Owner(ctx context.Context, name string) (*directory.Organization, bool) {
 	if o := f.findBrandedOrganization(ctx, state.Local(), name); o != nil {
 		return o.Record(), true
@@ -23,12 +25,14 @@ func (f Finder) Owner(ctx context.Context, name string) (*directory.Organization
 	return nil, false
 }
 
-// Find returns the brand of an organization, by any name that Owner takes, or else the region's.
+// Find returns the brand of the organization that name identifies, or the region's brand if there is none. It accepts
+// the same names as Owner.
 func (f Finder) Find(ctx context.Context, name string) *ui.Brand {
 	return f.brandFor(f.findBrandedOrganization(ctx, state.Local(), name))
 }
 
-// Asset finds a file of an organization's brand. The page that names it may come from a node that is ahead of this one.
+// Asset returns a file of an organization's brand. If the local view does not have the file, it tries a confirmed view,
+// because the page that links to the file may have come from a node that is ahead of this one.
 func (f Finder) Asset(ctx context.Context, id, file string) (ui.Asset, bool) {
 	if asset, ok := f.Find(ctx, id).Asset(file); ok {
 		return asset, true
@@ -43,7 +47,7 @@ func (f Finder) brandFor(o *state.Organization) *ui.Brand {
 	return f.Region().ForOrganization(string(o.Record().ID), o.Record().Name, ui.BrandSettings(o.Brand().BrandFields))
 }
 
-// findBrandedOrganization returns nil where there is no such organization, or it has no brand.
+// findBrandedOrganization returns the organization that name identifies, or nil if it does not exist or has no brand.
 func (f Finder) findBrandedOrganization(ctx context.Context, freshness state.Freshness, name string) *state.Organization {
 	if name == "" {
 		return nil

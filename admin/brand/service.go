@@ -14,10 +14,10 @@ import (
 	"domicile/internal/ui"
 )
 
-// Service runs the operations about brands.
+// Service implements the API operations for brands.
 type Service struct{ ledger.Ledger }
 
-// Operations lists them, each with its method.
+// Operations returns the API operations that the service implements.
 func (s Service) Operations() []api.Handler {
 	return []api.Handler{api.Bind(api.Do.GetBrand, s.get), api.Bind(api.Do.UpdateBrand, s.update), api.Bind(api.Do.DeleteBrand, s.delete)}
 }
@@ -30,7 +30,7 @@ func toAPIBrand(b *directory.Brand) api.Brand {
 	return resp
 }
 
-// get returns an organization's brand. Errors: KindNotFound.
+// get returns an organization's brand.
 func (s Service) get(ctx context.Context, call api.Call, _ api.None) (api.Brand, error) {
 	o, err := s.Organization(ctx, call)
 	if err != nil {
@@ -39,7 +39,7 @@ func (s Service) get(ctx context.Context, call api.Call, _ api.None) (api.Brand,
 	return toAPIBrand(o.Brand()), nil
 }
 
-// update changes the named fields. Errors: KindInvalid with the field, KindNotFound.
+// update changes the brand fields that the patch contains.
 func (s Service) update(ctx context.Context, call api.Call, in api.Patch[api.BrandFields]) (api.Brand, error) {
 	return s.put(ctx, call, func(current *directory.Brand) (directory.BrandFields, error) {
 		fields, err := ledger.ApplyPatch(in, toAPIBrand(current).BrandFields)
@@ -50,14 +50,14 @@ func (s Service) update(ctx context.Context, call api.Call, in api.Patch[api.Bra
 			return directory.BrandFields{}, err
 		}
 		changed := ui.BrandSettings(fields)
-		if changed.Logo == current.Logo { // It may have been stored under earlier rules, and must not block other changes.
+		if changed.Logo == current.Logo { // Do not validate an unchanged logo. It may have been stored under older rules, and must not block other changes.
 			changed.Logo = ""
 		}
 		return directory.BrandFields(fields), validateBrand(changed)
 	})
 }
 
-// delete removes the brand, if there is one. Errors: KindNotFound.
+// delete removes an organization's brand. It succeeds if the organization has none.
 func (s Service) delete(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
 	_, err := s.put(ctx, call, func(*directory.Brand) (directory.BrandFields, error) { return directory.BrandFields{}, nil })
 	return api.None{}, err
@@ -79,7 +79,8 @@ func (s Service) put(ctx context.Context, call api.Call, change func(*directory.
 	return toAPIBrand(&next), err
 }
 
-// decodeLogo decodes a logo. It ignores the media type of a data URL: the content determines the format.
+// decodeLogo decodes a logo from base64 or a data URL. It ignores the media type of a data URL, because the content
+// determines the format.
 func decodeLogo(logo string) (string, error) {
 	if _, encoded, found := strings.Cut(logo, ";base64,"); found && strings.HasPrefix(logo, "data:") {
 		logo = encoded
@@ -91,7 +92,7 @@ func decodeLogo(logo string) (string, error) {
 	return string(file), nil
 }
 
-// validateBrand refuses a brand that pages could not show.
+// validateBrand returns an error for a brand that pages cannot display.
 func validateBrand(c ui.BrandSettings) error {
 	_, err := ui.NewBrand(c)
 	if err == nil && c.Logo != "" {

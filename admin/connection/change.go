@@ -9,8 +9,8 @@ import (
 	"domicile/internal/api"
 )
 
-// diffRequest lists what putting a request in force would change. Of the organization's domains only those count that would come to
-// it, once they are proved: putting a request in force takes none away.
+// diffRequest lists the changes that activating a request would make. For the organization's domains it lists only
+// those that would be added once they are verified, because activation never removes a domain.
 func diffRequest(request *directory.ConnectionRequest, active *directory.Connection, org *directory.Organization) []api.Change {
 	next := request.ToConnection()
 	next.Enabled = true
@@ -44,8 +44,8 @@ func diffRequest(request *directory.ConnectionRequest, active *directory.Connect
 	return changes
 }
 
-// field is a field by its name in the API, with its value as a change shows it: a text, number, truth or list of texts; nil is nothing. Of a secret
-// there is only that it changes.
+// field is a field's API name and its value as displayed in a change. The value is a string, number, boolean or list of
+// strings, or nil if the field is unset. Secrets are never included; a change only reports that the secret changed.
 type field struct {
 	name  string
 	value any
@@ -80,7 +80,7 @@ func organizationFields(domains, breakGlass []string, phone directory.PhonePolic
 	}
 }
 
-// nilIfZero returns a value, and nil for none.
+// nilIfZero returns value, or nil if it is the zero value.
 func nilIfZero[T comparable](value T) any {
 	if value == *new(T) {
 		return nil

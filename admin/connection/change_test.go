@@ -8,7 +8,7 @@ import (
 	"domicile/internal/ui"
 )
 
-// Each field that a review shows has words in the console.
+// Every field that a review can show must have a label in the console.
 func TestDiffRequest_everyFieldHasLabel(t *testing.T) {
 	all := slices.Concat(connectionFields(new(directory.Connection)), organizationFields(nil, nil, directory.PhonePolicy{}))
 	request := &directory.ConnectionRequest{ConnectionRequestChoices: directory.ConnectionRequestChoices{DirectorySync: true, ClientSecret: []byte("x")}}

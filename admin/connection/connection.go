@@ -20,21 +20,21 @@ import (
 )
 
 const (
-	maxConnections = 20   // of one organization; checked before the command
+	maxConnections = 20   // per organization; checked before the command is proposed
 	maxIssuer      = 512  // bytes
 	maxSecret      = 2048 // bytes
 )
 
-// registration is our client registration at an identity provider, as a person writes it down.
+// registration is Domicile's client registration at an identity provider, as entered by a user.
 type registration struct {
-	Issuer        string // an authority: with or without a slash at its end, or the address of the discovery document
+	Issuer        string // issuer URL, with or without a trailing slash, or the URL of the discovery document
 	ClientID      string
-	ClientSecret  seal.Secret // zero: keep the one that is there
-	SecretExpires *time.Time  // nil: as of the secret, or certificate, that is kept; a new one has no known end
+	ClientSecret  seal.Secret // if zero, the existing secret is kept
+	SecretExpires *time.Time  // if nil, an existing secret or certificate keeps its expiry and a new one has none
 	directory.ConnectionSettings
 }
 
-// modeQuery is what the API calls directory.ResponseQuery.
+// modeQuery is the API name of directory.ResponseQuery.
 const modeQuery = "query"
 
 func fromAPIRegistration(in *api.Registration, secret api.Secret) registration {
@@ -60,7 +60,7 @@ func toAPIRegistration(c *directory.Connection) api.Registration {
 	}
 }
 
-// toAPISetup returns what an administrator registers at the provider.
+// toAPISetup returns the URLs that an administrator must register at the identity provider.
 func (s *Service) toAPISetup(c *directory.Connection) api.ConnectionSetup {
 	region := &s.deps.Region
 	setup := api.ConnectionSetup{
@@ -76,13 +76,14 @@ func (s *Service) toAPISetup(c *directory.Connection) api.ConnectionSetup {
 	return setup
 }
 
-// getConnectionSetup returns what is to be registered at a provider before the next new connection is asked for: its addresses stay as
-// they are until it is there. Errors: KindNotFound.
+// getConnectionSetup returns the URLs for the organization's next connection, so that they can be registered at the
+// identity provider before the connection is requested. They stay the same until a request or connection uses them.
 func (s *Service) getConnectionSetup(_ context.Context, _ api.Call, o *state.Organization, _ api.None) (api.ConnectionSetup, error) {
 	return s.toAPISetup(&directory.Connection{ID: nextConnectionID(o)}), nil
 }
 
-// nextConnectionID is the id of the organization's next connection: the first that neither a connection nor a request has.
+// nextConnectionID returns the ID of the organization's next connection. IDs are derived from a counter, and it returns
+// the first one that no connection or request uses.
 func nextConnectionID(o *state.Organization) directory.ConnectionID {
 	taken := map[directory.ConnectionID]bool{}
 	for connection := range o.Connections() {
@@ -99,7 +100,7 @@ func nextConnectionID(o *state.Organization) directory.ConnectionID {
 	}
 }
 
-// toAPIConnection returns everything but the secrets.
+// toAPIConnection converts a connection to its API form, which omits the secrets.
 func (s *Service) toAPIConnection(o *state.Organization, c *directory.Connection) api.Connection {
 	registration := toAPIRegistration(c)
 	registration.Name = connectionName(o, c)
@@ -110,12 +111,15 @@ func (s *Service) toAPIConnection(o *state.Organization, c *directory.Connection
 	}
 }
 
-// Put makes a connection (without an id) or replaces one. The issuer's discovery document is fetched at once, and the
-// issuer is taken from it, see directory.ResolveIssuer. A kept client secret survives only while issuer and client id stay
-// the same: a secret is never shown to another party than the one it was given for. A new secret takes the place of the old
-// one at once; rotateSecret lets them overlap. Errors: KindInvalid with the field, KindNotFound, KindForbidden when the plan
-// does not include sign-in and the connection is enabled, KindConflict when another connection of the region has this client,
-// another enabled one of the organization names one of the domains, or trust is wanted and was not given.
+// Put creates a connection, or replaces one if the call has an ID. It fetches the discovery document immediately and
+// takes the issuer from it; see directory.ResolveIssuer.
+//
+// An existing client secret is kept only if the issuer and client ID stay the same, so that a secret is never sent to a
+// party it was not issued for. A new secret replaces the old one immediately; use rotateSecret to let them overlap.
+//
+// Put returns KindForbidden if the connection is enabled and the plan does not include sign-in. It returns KindConflict
+// if another connection in the region uses the same client, if another enabled connection of the organization has one
+// of the domains, or if trust_shared_callback is required but not set.
 func (s *Service) Put(ctx context.Context, call api.Call, in api.NewConnection) (api.Connection, error) {
 	r := fromAPIRegistration(&in.Registration, in.ClientSecret)
 	if err := r.normalizeAndValidate(s.deps.Now()); err != nil {
@@ -126,7 +130,7 @@ func (s *Service) Put(ctx context.Context, call api.Call, in api.NewConnection) 
 		return api.Connection{}, err
 	}
 	if err := s.checkPutAllowed(ctx, call, requested.Enabled); err != nil {
-		return api.Connection{}, err // before the network is asked anything
+		return api.Connection{}, err // fail before making any network request
 	}
 	discovery, err := s.discover(ctx, &r)
 	if err != nil {
@@ -136,7 +140,7 @@ func (s *Service) Put(ctx context.Context, call api.Call, in api.NewConnection) 
 		return api.Connection{}, err
 	}
 	replace := func(o *state.Organization, next *directory.Connection) error {
-		if r.Name == "" || r.Name == connectionName(o, next) { // not spoken of, or as it was shown
+		if r.Name == "" || r.Name == connectionName(o, next) { // omitted, or the displayed name was sent back unchanged
 			r.Name = next.Name
 		}
 		next.Domains, next.Enabled = requested.Domains, requested.Enabled
@@ -158,7 +162,7 @@ func (s *Service) Put(ctx context.Context, call api.Call, in api.NewConnection) 
 	return resp, err
 }
 
-// createConnection makes a connection, and returns its id.
+// createConnection creates a connection whose fields are set by fill, and returns its ID.
 func (s *Service) createConnection(ctx context.Context, call api.Call, fill func(*state.Organization, *directory.Connection) error) (string, error) {
 	o, err := s.Organization(ctx, call)
 	if err != nil {
@@ -171,7 +175,8 @@ func (s *Service) createConnection(ctx context.Context, call api.Call, fill func
 	return string(next.ID), s.writeConnection(ctx, call, next)
 }
 
-// checkPutAllowed checks that there is something to replace, or room for one more, and that the plan lets people sign in.
+// checkPutAllowed checks that the connection to replace exists, or that the organization has room for a new one. For an
+// enabled connection, it also checks that the plan includes sign-in.
 func (s *Service) checkPutAllowed(ctx context.Context, call api.Call, enabled bool) error {
 	view, o, err := s.Read(ctx, call)
 	if err != nil {
@@ -189,7 +194,7 @@ func (s *Service) checkPutAllowed(ctx context.Context, call api.Call, enabled bo
 	return checkConnectionLimit(o)
 }
 
-// checkPlanAllowsSignIn checks that an organization's plan lets people sign in.
+// checkPlanAllowsSignIn returns an error if the organization's plan does not include sign-in.
 func checkPlanAllowsSignIn(view *state.View, o *state.Organization, field string) error {
 	if allowed := view.Settings().Allows(o.Record().Plan); !allowed.SignIn {
 		return input.NotInPlan(field, "sign-in", allowed.Name)
@@ -204,7 +209,7 @@ func checkConnectionLimit(o *state.Organization) error {
 	return nil
 }
 
-// applyRegistration gives a connection a client registration.
+// applyRegistration copies a client registration into a connection and seals its secret.
 func (s *Service) applyRegistration(next *directory.Connection, in *registration) error {
 	secret, expires, err := s.resolveSecret(in, next)
 	if err != nil {
@@ -218,16 +223,19 @@ func (s *Service) applyRegistration(next *directory.Connection, in *registration
 		next.PreviousSecret = nil
 	}
 	if next.Issuer != in.Issuer || next.ClientID != in.ClientID {
-		next.Algorithm, next.AlgorithmOffered = "", "" // as the ledger has it
+		next.Algorithm, next.AlgorithmOffered = "", "" // the ledger resets them too
 	}
 	next.Issuer, next.ClientID, next.ClientSecret, next.SecretExpires = in.Issuer, in.ClientID, secret, expires
 	next.ConnectionSettings = in.ConnectionSettings
 	return nil
 }
 
-// resolveSecret returns the client secret of a registration at the place of its connection, and its end: the one that was given, or
-// the one of old, which may be a request's, while it is the same client of the same provider. None is no error. A certificate
-// of ours has an end, too, there; keys that the provider fetches have none.
+// resolveSecret returns the sealed client secret and the expiry to store for a registration. It uses the secret in the
+// registration, or else the secret of old if the issuer and client ID are unchanged. old may be built from a connection
+// request. A missing secret is not an error.
+//
+// A certificate that is uploaded to the identity provider also has an expiry. Keys that the identity provider fetches
+// have none.
 func (s *Service) resolveSecret(in *registration, old *directory.Connection) (secret seal.Sealed, expires directory.Time, err error) {
 	next := &directory.Connection{Issuer: in.Issuer, ClientID: in.ClientID, ConnectionSettings: in.ConnectionSettings}
 	if !next.AuthMethod.NeedsSecret() && !next.UsesCertificate() {
@@ -252,7 +260,7 @@ func (s *Service) resolveSecret(in *registration, old *directory.Connection) (se
 	return secret, expires, nil
 }
 
-// updateConnection changes a connection as it is now, again while others change it too.
+// updateConnection applies change to the current version of a connection, and retries on a version conflict.
 func (s *Service) updateConnection(
 	ctx context.Context, call api.Call, change func(*state.Organization, *directory.Connection) error,
 ) (*directory.Connection, error) {
@@ -271,7 +279,8 @@ func (s *Service) updateConnection(
 	return &next, err
 }
 
-// writeConnection puts a connection in place of its version, and stamps it.
+// writeConnection stores c if the ledger still has c.Version, and updates the timestamps and version of c from the
+// result.
 func (s *Service) writeConnection(ctx context.Context, call api.Call, c *directory.Connection) error {
 	result, err := s.Propose(ctx, call, &command.PutConnection{
 		ID: c.ID, ExpectVersion: c.Version, Issuer: c.Issuer, ClientID: c.ClientID, ClientSecret: c.ClientSecret,
@@ -282,9 +291,9 @@ func (s *Service) writeConnection(ctx context.Context, call api.Call, c *directo
 	return err
 }
 
-// rotateSecret gives a connection a new client secret. The old one stays beside it, for as long as the provider takes
-// either, until dropPreviousSecret. The secret that is there already changes nothing but its end. Errors: KindInvalid with the
-// field, KindNotFound, KindConflict for a connection that has no secret, or has two.
+// rotateSecret adds a new client secret to a connection. The old secret remains as a fallback until dropPreviousSecret
+// removes it. Submitting the current secret again changes only its expiry. It returns KindConflict if the connection
+// does not use a secret, or if it already has two and replace_newest is not set.
 func (s *Service) rotateSecret(ctx context.Context, call api.Call, in api.NewSecret) (api.Connection, error) {
 	secret := trimSecret(seal.NewSecret(string(in.Secret)))
 	if secret.IsZero() {
@@ -306,7 +315,8 @@ func (s *Service) rotateSecret(ctx context.Context, call api.Call, in api.NewSec
 	return s.getConnection(ctx, call, api.None{})
 }
 
-// addSecret puts a client secret beside the one that a connection has, or in place of the newest of two.
+// addSecret adds a client secret alongside the connection's existing one. If the connection already has two, the secret
+// can only replace the newer one.
 func (s *Service) addSecret(next *directory.Connection, secret seal.Secret, replaceNewest bool) error {
 	if !next.AuthMethod.NeedsSecret() {
 		return directory.Errorf(directory.KindConflict, "", "the connection uses %s, which has no client secret", next.AuthMethod)
@@ -334,8 +344,8 @@ func (s *Service) addSecret(next *directory.Connection, secret seal.Secret, repl
 	return nil
 }
 
-// dropPreviousSecret ends the rotation of a connection's client secret. Errors: KindNotFound, also when there is none; KindConflict when nobody
-// could sign in any more.
+// dropPreviousSecret completes the rotation of a connection's client secret. It returns KindNotFound if there is no
+// previous secret, and KindConflict if users could not sign in without it.
 func (s *Service) dropPreviousSecret(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
 	_, err := s.updateConnection(ctx, call, func(_ *state.Organization, next *directory.Connection) error {
 		if len(next.PreviousSecret) == 0 {
@@ -350,8 +360,9 @@ func (s *Service) dropPreviousSecret(ctx context.Context, call api.Call, _ api.N
 	return api.None{}, err
 }
 
-// pinAlgorithm has a connection keep to the signing algorithm that its provider offered, or to the one that it keeps to and forget
-// the offer, or, where it is empty, to that of the next sign-in. Errors: KindNotFound, KindConflict for one that was not offered.
+// pinAlgorithm sets the signing algorithm that a connection accepts. The caller can accept the algorithm that the
+// identity provider offered, or keep the current one and dismiss the offer. An empty value pins the algorithm of the
+// next sign-in. Any other value is a KindConflict error.
 func (s *Service) pinAlgorithm(ctx context.Context, call api.Call, in api.AlgorithmChoice) (api.Connection, error) {
 	if _, err := s.Propose(ctx, call, &command.PinAlgorithm{Connection: directory.ConnectionID(call.ID), Algorithm: in.Algorithm}); err != nil {
 		return api.Connection{}, err
@@ -359,13 +370,14 @@ func (s *Service) pinAlgorithm(ctx context.Context, call api.Call, in api.Algori
 	return s.getConnection(ctx, call, api.None{})
 }
 
-// secretContext is where a connection's client secret lives; oidc opens it at the same place.
+// secretContext returns the context that a connection's client secret is sealed with. Package oidc must use the same
+// context to open it.
 func (s *Service) secretContext(org directory.OrganizationID, id directory.ConnectionID) seal.Scope {
 	return id.SecretRow().SealContext(s.deps.Identity.Region, s.deps.Identity.Cluster, org)
 }
 
-// getConnection finds a connection of an organization. While it has two secrets its provider is asked whether it takes the newest. Errors:
-// KindNotFound.
+// getConnection returns a connection of an organization. During a secret rotation, it also checks whether the identity
+// provider accepts the newest secret.
 func (s *Service) getConnection(ctx context.Context, call api.Call, _ api.None) (api.Connection, error) {
 	o, err := s.Organization(ctx, call)
 	if err != nil {
@@ -380,7 +392,8 @@ func (s *Service) getConnection(ctx context.Context, call api.Call, _ api.None) 
 	return resp, nil
 }
 
-// acceptsOnlyPreviousSecret reports whether the provider of a connection with two client secrets refuses the newest, and takes the one before.
+// acceptsOnlyPreviousSecret reports whether the connection has two client secrets and the identity provider rejects the
+// newest but accepts the previous one.
 func (s *Service) acceptsOnlyPreviousSecret(ctx context.Context, c *directory.Connection) bool {
 	if len(c.PreviousSecret) == 0 {
 		return false
@@ -389,7 +402,7 @@ func (s *Service) acceptsOnlyPreviousSecret(ctx context.Context, c *directory.Co
 	return newest && !all
 }
 
-// listConnections returns an organization's connections, oldest first. Errors: KindNotFound.
+// listConnections returns an organization's connections, oldest first.
 func (s *Service) listConnections(_ context.Context, _ api.Call, o *state.Organization, _ api.None) (api.Connections, error) {
 	return api.Connections{Connections: collections.Map(sortedConnections(o), func(c *directory.Connection) api.Connection { return s.toAPIConnection(o, c) })}, nil
 }
@@ -399,7 +412,8 @@ func sortedConnections(o *state.Organization) []*directory.Connection {
 	return slices.SortedStableFunc(o.Connections(), func(a, b *directory.Connection) int { return cmp.Compare(a.Created, b.Created) })
 }
 
-// connectionName returns what people call a connection, which need not be there yet. Those that are asked for are told apart from each other, too.
+// connectionName returns the display name of a connection, which does not have to exist yet. Connections that have only
+// been requested are taken into account, so that they get distinct names too.
 func connectionName(o *state.Organization, c *directory.Connection) string {
 	all := sortedConnections(o)
 	for request := range o.ConnectionRequests() {
@@ -415,7 +429,8 @@ func connectionName(o *state.Organization, c *directory.Connection) string {
 	return directory.ConnectionNames(all)[c.ID]
 }
 
-// checkConflicts refuses the name of another connection of the organization, and domains that lead to another one.
+// checkConflicts returns an error if another connection of the organization has the same name or one of the same
+// domains.
 func checkConflicts(o *state.Organization, next *directory.Connection) error {
 	return directory.JoinErrors(checkNameUnused(o, next), checkDomainsUnused(o, next))
 }
@@ -429,7 +444,8 @@ func checkNameUnused(o *state.Organization, next *directory.Connection) error {
 	return nil
 }
 
-// checkDomainsUnused refuses domains that lead to another connection, and says to which.
+// checkDomainsUnused returns an error for each domain that belongs to another connection. The error names that
+// connection.
 func checkDomainsUnused(o *state.Organization, next *directory.Connection) error {
 	var errs []error
 	names := directory.ConnectionNames(sortedConnections(o))
@@ -442,7 +458,7 @@ func checkDomainsUnused(o *state.Organization, next *directory.Connection) error
 	return directory.JoinErrors(errs...)
 }
 
-// deleteConnection removes a connection and ends the sessions that came through it. Errors: KindNotFound.
+// deleteConnection deletes a connection and ends the sessions that were opened through it.
 func (s *Service) deleteConnection(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
 	_, err := s.Propose(ctx, call, &command.DeleteConnection{ID: directory.ConnectionID(call.ID)})
 	return api.None{}, err
@@ -456,7 +472,7 @@ func findConnection(o *state.Organization, call api.Call) (*directory.Connection
 	return connection, nil
 }
 
-// normalizeAndValidate gives zero values their meaning and checks the rest. It names all that is wrong.
+// normalizeAndValidate fills in defaults, trims the input and validates it. It reports all validation errors together.
 func (r *registration) normalizeAndValidate(now time.Time) error {
 	if r.AuthMethod == "" {
 		r.AuthMethod = directory.AuthBasic
@@ -478,7 +494,8 @@ func (r *registration) normalizeAndValidate(now time.Time) error {
 		validateSecret(r.ClientSecret, r.SecretExpires, "client_secret_expires_at", now))...)
 }
 
-// validateScopes checks what the ledger leaves open: the characters of RFC 6749 §3.3.
+// validateScopes checks that scopes contain only printable ASCII characters (RFC 6749 §3.3), which the ledger does not
+// enforce.
 func validateScopes(scopes []string) error {
 	for _, scope := range scopes {
 		if strings.ContainsFunc(scope, func(r rune) bool { return r < 0x21 || r > 0x7e }) {
@@ -488,12 +505,13 @@ func validateScopes(scopes []string) error {
 	return nil
 }
 
-// trimSecret takes away the blanks that were copied along with a secret: the provider would refuse every sign-in.
+// trimSecret removes white space that was pasted along with a secret. Otherwise the identity provider would reject
+// every sign-in.
 func trimSecret(secret seal.Secret) seal.Secret {
 	return seal.NewSecret(strings.TrimFunc(secret.Reveal(), text.IsBlank))
 }
 
-// validateSecret checks a client secret, if there is one, and its end, if it has one.
+// validateSecret validates a client secret and its expiry. Both are optional.
 func validateSecret(secret seal.Secret, expires *time.Time, expiresField string, now time.Time) error {
 	if len(secret.Reveal()) > maxSecret {
 		return directory.Errorf(directory.KindInvalid, "client_secret", "%s must have at most %d characters", "client_secret", maxSecret)

@@ -16,7 +16,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// openSecrets opens a connection's client secrets, the newest and the one before, at the place where they must have been sealed.
+// openSecrets decrypts a connection's newest and previous client secrets. It also verifies that they were sealed with
+// the expected context.
 func (h *harness) openSecrets(t *testing.T, org, id string) (plain [2]string) {
 	t.Helper()
 	c := h.StoredConnection(t, org, id)
@@ -86,7 +87,7 @@ func TestAttack44_connectionDoesNotReuseSecretForAnotherClient(t *testing.T) {
 	}
 }
 
-// Of two connections each has its own domains, which stay with it whatever else is changed.
+// Two enabled connections cannot share a domain, and a connection keeps its domains when its secret is rotated.
 func TestPutConnection_keepsDomainsExclusive(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
@@ -153,11 +154,11 @@ func TestPutConnection_rejectsInvalidInput(t *testing.T) {
 func TestPutConnection_validatesDiscoveryDocument(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
-	// forbiddenURL is the issuer itself, at an address of this machine that nodes may not call.
+	// forbiddenURL returns the issuer's own URL with a local address that nodes are not allowed to call.
 	forbiddenURL := func(i *admintest.Issuer) string { return strings.Replace(i.URL, "127.0.0.1", "0.0.0.0", 1) }
 	for name, test := range map[string]struct {
 		modify func(*admintest.Issuer)
-		suffix string // after the issuer's own URL
+		suffix string // appended to the issuer's URL in the request
 		ok     bool
 	}{
 		"trailing slash given": {func(*admintest.Issuer) {}, "/", true},
@@ -192,7 +193,8 @@ func TestPutConnection_validatesDiscoveryDocument(t *testing.T) {
 	}
 }
 
-// TestPutConnection_parsesDiscoveryLists: a text in place of a list is a list of one; of a member that cannot be read the name is said.
+// In a discovery document, a string in place of a list is read as a list with one entry. Any other type causes an error
+// that names the field.
 func TestPutConnection_parsesDiscoveryLists(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
@@ -289,7 +291,7 @@ func TestRotateSecret(t *testing.T) {
 	}
 }
 
-// Of rotations at once one counts, and the others are told so: no secret is lost.
+// Only one of several concurrent rotations succeeds. The others return an error, so no secret is silently lost.
 func TestRotateSecret_onlyOneConcurrentRotationSucceeds(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
@@ -372,7 +374,7 @@ func TestDiscovery_warnsAboutUnsupportedSettings(t *testing.T) {
 	}
 }
 
-// TestPutConnection_trimsClientIDAndSecret: blanks that were copied along would fail every sign-in.
+// White space that is pasted along with a client ID or secret would make every sign-in fail.
 func TestPutConnection_trimsClientIDAndSecret(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")

@@ -13,7 +13,7 @@ import (
 	"domicile/internal/api"
 )
 
-// newRequestPatch is a body with some members alone.
+// newRequestPatch returns a request body that contains only the given fields.
 func newRequestPatch(t *testing.T, fields map[string]any) api.Patch[api.NewConnectionRequest] {
 	t.Helper()
 	patch, err := api.NewPatch[api.NewConnectionRequest](fields)
@@ -23,7 +23,8 @@ func newRequestPatch(t *testing.T, fields map[string]any) api.Patch[api.NewConne
 	return patch
 }
 
-// A request changes what was said in it and nothing else, also where the rest has changed between its review and the day on which it is put in force.
+// A request changes only the fields that it specifies, even if other fields change between its review and its
+// activation.
 func TestConnectionRequest_changesOnlySpecifiedFields(t *testing.T) {
 	h, issuer, second := newHarness(t), admintest.NewIssuer(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
@@ -34,7 +35,7 @@ func TestConnectionRequest_changesOnlySpecifiedFields(t *testing.T) {
 	}
 	before := settings()
 
-	// Another connection.
+	// Requesting a new connection leaves the organization's settings unchanged.
 	r := apitest.Run(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), newRequestPatch(t, map[string]any{
 		"issuer": issuer.URL, "client_id": "domicile", "client_secret": "hush",
 	}))
@@ -48,7 +49,7 @@ func TestConnectionRequest_changesOnlySpecifiedFields(t *testing.T) {
 		t.Fatalf("the organization had %v and has %v", before, got)
 	}
 
-	// A change of one field, while everything else is changed beside it.
+	// Request a change to one field, and change all other fields before the request is activated.
 	next := apitest.Run(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), newRequestPatch(t, map[string]any{"connection": r.Connection, "scopes": []string{"groups"}}))
 	if want := []api.Change{{Field: "scopes", To: []string{"groups"}}}; !reflect.DeepEqual(next.Changes, want) {
 		t.Fatalf("it would change %+v", next.Changes)
@@ -75,7 +76,8 @@ func TestConnectionRequest_changesOnlySpecifiedFields(t *testing.T) {
 	h.wantSecrets(t, org, r.Connection, "hush hush", "")
 }
 
-// What release 0.5 stored said nothing of what its form did not show.
+// Requests stored by release 0.5 have empty values for settings that its form did not show. Activating one must not
+// clear those settings.
 func TestConnectionRequest_legacyRequestKeepsOrganizationSettings(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
@@ -94,7 +96,7 @@ func TestConnectionRequest_legacyRequestKeepsOrganizationSettings(t *testing.T) 
 	}
 }
 
-// Emergency addresses are judged by the domains that the organization has together with those that the request brings.
+// Break-glass addresses are validated against both the organization's domains and the domains in the request.
 func TestConnectionRequest_validatesBreakGlassDomains(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
@@ -123,7 +125,7 @@ func TestConnectionRequest_validatesBreakGlassDomains(t *testing.T) {
 	}
 }
 
-// After it was switched on a request says that the provider does not know the client, or refuses the new secret until it takes it.
+// The response to activating or enabling a request reports whether the identity provider rejects the client.
 func TestConnectionRequest_reportsRejectedClient(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
@@ -138,7 +140,8 @@ func TestConnectionRequest_reportsRejectedClient(t *testing.T) {
 	}
 }
 
-// A domain that leads to another connection is said when the request is first saved, by the name of that connection.
+// With FreeDomains set, a domain that belongs to another connection is rejected as soon as the request is saved. The
+// error names that connection.
 func TestConnectionRequest_rejectsDomainOfAnotherConnection(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
@@ -146,7 +149,7 @@ func TestConnectionRequest_rejectsDomainOfAnotherConnection(t *testing.T) {
 	in.Name = "Headquarters"
 	first := h.CreateRequest(t, org, in, activationSteps...)
 	in.Name, in.ClientID = "", "second"
-	apitest.Run(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), apitest.FullPatch(in)) // a program may know that it is free by then
+	apitest.Run(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), apitest.FullPatch(in)) // an API client may know that the domain will be free by activation
 	in.FreeDomains = true
 	msg := apitest.WantRejected(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), directory.KindConflict, "domains", apitest.FullPatch(in))
 	if !strings.Contains(msg, `acme.example belongs to the connection "Headquarters"`) || strings.Contains(msg, first.Connection) {
@@ -156,12 +159,12 @@ func TestConnectionRequest_rejectsDomainOfAnotherConnection(t *testing.T) {
 	second := h.CreateRequest(t, org, in)
 	in.Domains = []string{"acme.example"}
 	apitest.WantRejected(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, second.ID), directory.KindConflict, "domains", apitest.FullPatch(toEdit(in)))
-	// Whose request is for that connection itself may name the domain.
+	// A request for the connection that has the domain may list it.
 	in.Connection, in.ClientID = first.Connection, "domicile"
 	apitest.Run(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), apitest.FullPatch(in))
 }
 
-// While the provider refuses the newest secret, each look at the connection says so.
+// Every read of the connection reports the problem for as long as the identity provider rejects the newest secret.
 func TestGetConnection_reportsRejectedSecretUntilAccepted(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
@@ -173,7 +176,7 @@ func TestGetConnection_reportsRejectedSecretUntilAccepted(t *testing.T) {
 			t.Errorf("refused is %v", c.Refused)
 		}
 	}
-	wantRefused(false) // there is only one
+	wantRefused(false) // the connection has only one secret so far
 	if !apitest.Run(t, h, api.Do.RotateSecret, apitest.AsOwner(org, id), api.NewSecret{Secret: "newer"}).Refused {
 		t.Error("the new secret is refused, and the answer does not say so")
 	}
@@ -183,7 +186,7 @@ func TestGetConnection_reportsRejectedSecretUntilAccepted(t *testing.T) {
 	wantRefused(false)
 }
 
-// An owner switches any connection of the organization off and on, and first sees which people could not sign in without it.
+// An owner can disable and enable any connection of the organization, and can first preview who would be locked out.
 func TestConnection_ownerCanDisableAndEnable(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
@@ -216,14 +219,14 @@ func TestConnection_ownerCanDisableAndEnable(t *testing.T) {
 	}
 	apitest.WantRejected(t, h, api.Do.DisableConnection, apitest.AsOwner(org, "nothing"), directory.KindNotFound, "")
 
-	// A domain that went to another connection meanwhile stays there.
+	// A connection cannot be enabled again if another connection has taken its domain in the meantime.
 	apitest.Run(t, h, api.Do.DisableConnection, apitest.AsOwner(org, byRequest.Connection))
 	f.ClientSecret, f.Domains = "", []string{"acme.example"}
 	apitest.Run(t, h, api.Do.ReplaceConnection, apitest.AsOperator(org, byOperator.ID), f)
 	apitest.WantRejected(t, h, api.Do.EnableConnection, apitest.AsOwner(org, byRequest.Connection), directory.KindConflict, "domains")
 }
 
-// Connections have names: the one that somebody chose, or that of the provider, each once.
+// Each connection has a unique name, which is either set explicitly or derived from the identity provider.
 func TestConnection_hasUniqueName(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
@@ -245,12 +248,12 @@ func TestConnection_hasUniqueName(t *testing.T) {
 		f.Name = taken
 		apitest.WantRejected(t, h, api.Do.CreateConnection, apitest.AsOperator(org), directory.KindConflict, "name", f)
 	}
-	// A client of release 0.5 replaces the connection and knows of no name.
+	// Older API clients do not send a name. Replacing the connection must keep the existing one.
 	f.Name, f.ClientID, f.ClientSecret = "", "three", ""
 	if c := apitest.Run(t, h, api.Do.ReplaceConnection, apitest.AsOperator(org, ids[2]), f); c.Name != "Head quarters" {
 		t.Errorf("the name is %q", c.Name)
 	}
-	// Who sends back what was shown chooses no name.
+	// Sending back the generated name does not count as a change.
 	conn := apitest.Run(t, h, api.Do.GetConnection, apitest.AsOperator(org, ids[1]))
 	r := apitest.Run(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), newRequestPatch(t, map[string]any{"connection": conn.ID, "name": conn.Name}))
 	if len(r.Changes) != 0 {

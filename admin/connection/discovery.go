@@ -16,13 +16,13 @@ import (
 )
 
 const (
-	maxDiscovery = 64 << 10 // bytes of a discovery document
-	maxListed    = 50       // entries of a list in it that are repeated
-	maxListedLen = 100      // bytes of one
+	maxDiscovery = 64 << 10 // maximum size of a discovery document, in bytes
+	maxListed    = 50       // maximum number of entries returned from each list in the document
+	maxListedLen = 100      // maximum length of each entry, in bytes
 )
 
-// metadata is as much of a discovery document (OpenID Connect Discovery 1.0 §3) as is shown to the person who connects the
-// provider, read as providers write it.
+// metadata holds the fields of a discovery document (OpenID Connect Discovery 1.0 §3) that are shown to the user who
+// sets up the connection. The lists also accept a single string, which some identity providers send.
 type metadata struct {
 	api.Metadata
 	SigningAlgorithms directory.StringList `json:"id_token_signing_alg_values_supported"`
@@ -33,15 +33,15 @@ type metadata struct {
 
 const wellKnown = "/.well-known/openid-configuration"
 
-// NormalizeAuthority returns the authority that somebody wrote down, without the space around it, and without the path of the
-// discovery document where its address was pasted.
+// NormalizeAuthority cleans up an issuer URL that a user entered. It removes surrounding white space, a trailing slash,
+// and the path of the discovery document in case that URL was pasted.
 func NormalizeAuthority(text string) string {
 	text = strings.TrimSpace(text)
 	return strings.TrimSuffix(strings.TrimSuffix(text, "/"), wellKnown)
 }
 
-// discover fetches the discovery document of a registration's authority, adopts the issuer that it names, and tells what is
-// to be known about it.
+// discover fetches and validates the discovery document for a registration, and sets the registration's issuer from it.
+// It returns the identity provider's metadata and any warnings.
 func (s *Service) discover(ctx context.Context, r *registration) (*api.Discovery, error) {
 	var d metadata
 	if err := s.deps.Egress.GetJSON(ctx, directory.DiscoveryURL(r.Issuer), maxDiscovery, &d); err != nil {
@@ -70,8 +70,8 @@ func (s *Service) discover(ctx context.Context, r *registration) (*api.Discovery
 	return &api.Discovery{Metadata: d.Metadata, Warnings: d.warnings(authority, &r.ConnectionSettings)}, nil
 }
 
-// checkEndpointsAllowed wants the endpoints that a node calls at addresses that it may call. One whose host cannot be found now may be there
-// when somebody signs in.
+// checkEndpointsAllowed checks that the egress policy allows the endpoints that nodes will call. A host that cannot be
+// resolved is accepted, because it may be available by the time a user signs in.
 func (s *Service) checkEndpointsAllowed(ctx context.Context, d *metadata) error {
 	for _, e := range []struct{ name, url string }{
 		{"token_endpoint", d.TokenEndpoint}, {"jwks_uri", d.JWKSURI}, {"userinfo_endpoint", d.UserinfoEndpoint},
@@ -89,7 +89,7 @@ func (s *Service) checkEndpointsAllowed(ctx context.Context, d *metadata) error 
 	return nil
 }
 
-// truncateList bounds a list that an identity provider wrote.
+// truncateList limits the number and length of the entries in a list from an identity provider.
 func truncateList(list []string) []string {
 	list = slices.Clone(list[:min(len(list), maxListed)])
 	for i := range list {
@@ -98,8 +98,8 @@ func truncateList(list []string) []string {
 	return list
 }
 
-// validate wants the three endpoints that a sign-in needs, over https unless the issuer itself is not (which egress allows
-// in development only).
+// validate checks that the document has the three endpoints that sign-in needs, and that all endpoints use HTTPS.
+// allowHTTP is set if the issuer itself uses HTTP, which egress permits only in development.
 func (d *metadata) validate(allowHTTP bool) error {
 	endpoints := []struct {
 		name, url string
@@ -123,13 +123,13 @@ func (d *metadata) validate(allowHTTP bool) error {
 	return nil
 }
 
-// signingAlgorithms are those that sign-in accepts.
+// signingAlgorithms lists the ID token signing algorithms that sign-in accepts.
 var signingAlgorithms = []string{
 	"RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512", "EdDSA",
 }
 
-// warnings compares what a provider offers with what was chosen. What a document does not say is what the standard says it
-// means (Discovery 1.0 §3, RFC 8414 §2).
+// warnings returns the mismatches between what the identity provider supports and the connection's settings. Fields
+// that the document omits take their standard defaults (Discovery 1.0 §3, RFC 8414 §2).
 func (d *metadata) warnings(authority string, settings *directory.ConnectionSettings) []api.Warning {
 	methods, modes := d.AuthMethods, d.ResponseModes
 	if len(methods) == 0 {

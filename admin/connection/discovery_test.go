@@ -10,7 +10,7 @@ import (
 	"domicile/internal/api"
 )
 
-// Who chooses what a provider does not take is told so.
+// Choosing prompt=login causes a warning if the identity provider does not support it.
 func TestWarnings_reportsUnsupportedPromptLogin(t *testing.T) {
 	for _, test := range []struct {
 		issuer, prompt string
@@ -29,7 +29,7 @@ func TestWarnings_reportsUnsupportedPromptLogin(t *testing.T) {
 	}
 }
 
-// An authority for the people of every organization is refused before anybody is asked.
+// A multi-tenant issuer is rejected before any network request is made.
 func TestRegistration_rejectsMultiTenantIssuer(t *testing.T) {
 	r := registration{Issuer: "https://login.microsoftonline.com/common/v2.0", ClientID: "client"}
 	if e, ok := errors.AsType[*directory.Error](r.normalizeAndValidate(time.Now())); !ok || e.Kind != directory.KindInvalid || e.Field != "issuer" {

@@ -21,24 +21,24 @@ import (
 const (
 	challengeBytes  = 32
 	challengePrefix = "domicile-verification="
-	// maxDomainLength leaves room for the label of the challenge in a name of at most 253 characters.
+	// maxDomainLength leaves room for the challenge label within the DNS limit of 253 characters.
 	maxDomainLength = 230
 
 	maxConcurrentRechecks = 8
 	recheckActor          = "domain recheck"
 )
 
-// claimed is a domain of an organization, or one that it wants to be its own.
+// domainClaim is a domain that an organization owns or has claimed.
 type domainClaim struct {
-	*directory.Domain // nil: the operator gave the organization the domain; nobody proved it
+	*directory.Domain // nil if there is no claim, for example because the operator assigned the domain
 	name              string
-	belongs           bool // it leads people to the organization now
+	belongs           bool // the domain currently routes sign-ins to the organization
 }
 
-// The states of domains that nobody has to prove, besides those of directory.DomainState.
+// States of domains that have no claim to verify. They extend the values of directory.DomainState.
 const (
-	domainAccepted  = "accepted"  // the operator gave it
-	domainUnclaimed = "unclaimed" // a request names it, and its claim was given up
+	domainAccepted  = "accepted"  // assigned by the operator
+	domainUnclaimed = "unclaimed" // listed in a request, but its claim was deleted
 )
 
 func (c *domainClaim) state() string {
@@ -63,7 +63,7 @@ func (c *domainClaim) toAPI() api.Domain {
 	return resp
 }
 
-// listDomains returns an organization's domains and claims, by name. Errors: KindNotFound.
+// listDomains returns an organization's domains and claims, sorted by name.
 func (s *Service) listDomains(_ context.Context, _ api.Call, o *state.Organization, _ api.None) (api.Domains, error) {
 	var names []string
 	for domain := range o.Domains() {
@@ -86,7 +86,7 @@ func newDomainClaim(o *state.Organization, name string) domainClaim {
 	return domainClaim{Domain: domain, name: name, belongs: slices.Contains(o.Record().Domains, name)}
 }
 
-// getDomain finds a domain or claim of an organization. Errors: KindNotFound.
+// getDomain returns a domain that the organization owns or has claimed.
 func (s *Service) getDomain(ctx context.Context, call api.Call, _ api.None) (api.Domain, error) {
 	claim, err := s.findDomainClaim(ctx, call)
 	if err != nil {
@@ -107,9 +107,9 @@ func (s *Service) findDomainClaim(ctx context.Context, call api.Call) (domainCla
 	return claim, nil
 }
 
-// claimDomain begins the proof of a domain: the answer says which TXT record has to be made. One that is claimed already
-// keeps its record. Errors: KindInvalid for what nobody can own or prove, KindNotFound, KindConflict when it is another
-// organization's, KindTooLarge.
+// claimDomain starts the verification of a domain. The response contains the TXT record to create. A domain that is
+// already claimed keeps its record. It returns KindInvalid if the domain cannot be owned or verified, and KindConflict
+// if it belongs to another organization.
 func (s *Service) claimDomain(ctx context.Context, call api.Call, in api.NewDomain) (api.Domain, error) {
 	call.ID = input.FoldDomain(in.Name)
 	if err := validateClaimable("name", call.ID); err != nil {
@@ -132,7 +132,7 @@ func (s *Service) proposeDomainClaim(ctx context.Context, call api.Call, name st
 	return explainDomainConflict(err, "name")
 }
 
-// claimDomains claims those domains that the organization neither has nor claims.
+// claimDomains claims each domain that the organization does not already own or have a pending claim for.
 func (s *Service) claimDomains(ctx context.Context, call api.Call, names []string) error {
 	o, err := s.Organization(ctx, call)
 	if err != nil {
@@ -150,7 +150,8 @@ func (s *Service) claimDomains(ctx context.Context, call api.Call, names []strin
 	return nil
 }
 
-// explainDomainConflict says, about a field, what to do about a domain that another organization has.
+// explainDomainConflict replaces a conflict error with one for the given field that explains what to do when another
+// organization owns the domain. It returns other errors unchanged.
 func explainDomainConflict(err error, field string) error {
 	if e, ok := errors.AsType[*directory.Error](err); ok && e.Kind == directory.KindConflict {
 		return directory.Errorf(directory.KindConflict, field,
@@ -159,7 +160,7 @@ func explainDomainConflict(err error, field string) error {
 	return err
 }
 
-// validateClaimable refuses names that no organization can have to itself, or that cannot be proved.
+// validateClaimable returns an error for a domain that cannot be verified or cannot belong to a single organization.
 func validateClaimable(field, name string) error {
 	if directory.ValidateDomain(name) != nil || len(name) > maxDomainLength {
 		return directory.Errorf(directory.KindInvalid, field,
@@ -181,7 +182,8 @@ func validateClaimable(field, name string) error {
 // IsPublicEmailDomain reports whether a registrable domain belongs to a public email service.
 func IsPublicEmailDomain(domain string) bool { return slices.Contains(publicEmailDomains, domain) }
 
-// publicEmailDomains are mail services that give addresses to everybody: the owner of such a domain is not authoritative for their addresses.
+// publicEmailDomains lists email services where anyone can get an address. The owner of such a domain is not
+// authoritative for the people who use it.
 var publicEmailDomains = []string{
 	"126.com", "163.com", "aol.com", "daum.net", "fastmail.com", "free.fr", "freenet.de", "gmail.com", "gmx.at", "gmx.ch", "gmx.com",
 	"gmx.de", "gmx.net", "googlemail.com", "hanmail.net", "hey.com", "hotmail.co.uk", "hotmail.com", "hotmail.fr", "icloud.com",
@@ -191,8 +193,8 @@ var publicEmailDomains = []string{
 	"yahoo.co.uk", "yahoo.com", "yahoo.de", "yahoo.fr", "yandex.com", "yandex.ru", "ymail.com", "zoho.com",
 }
 
-// verifyDomain looks for the record of a claim now, and notes what it found. Errors: KindNotFound, also for a domain that
-// was never claimed, KindConflict when another organization proved it first.
+// verifyDomain looks up the TXT record of a claim and stores the result. It returns KindNotFound if the domain was
+// never claimed, and KindConflict if another organization verified it first.
 func (s *Service) verifyDomain(ctx context.Context, call api.Call, o *state.Organization, _ api.None) (api.Domain, error) {
 	domain, ok := o.Domain(call.ID)
 	if !ok {
@@ -210,8 +212,8 @@ func (s *Service) verifyDomain(ctx context.Context, call api.Call, o *state.Orga
 	return resp, err
 }
 
-// deleteDomain gives up a domain that the organization claimed or proved. Errors: KindNotFound, KindConflict for one that
-// the operator gave.
+// deleteDomain removes a domain that the organization has claimed or verified. It returns KindConflict for a domain
+// that the operator assigned.
 func (s *Service) deleteDomain(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
 	claim, err := s.findDomainClaim(ctx, call)
 	if err != nil {
@@ -224,8 +226,8 @@ func (s *Service) deleteDomain(ctx context.Context, call api.Call, _ api.None) (
 	return api.None{}, err
 }
 
-// RecheckDomains looks at every proved domain of the region whose check is due, a few at a time. The error is of the ledger:
-// what resolvers cannot tell is looked at again at the next call. It is a job of the leader.
+// RecheckDomains checks every verified domain in the region that is due, a few at a time. It runs as a job on the
+// leader. It returns only ledger errors. If the resolvers are inconclusive for a domain, the next call checks it again.
 func (s *Service) RecheckDomains(ctx context.Context) error {
 	view, err := s.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
@@ -248,7 +250,8 @@ func (s *Service) RecheckDomains(ctx context.Context) error {
 	return group.Wait()
 }
 
-// ignoreDomainError forgives what is about one domain, such as a claim that is gone by now; what the others would meet too is an error.
+// ignoreDomainError drops errors that affect only one domain, such as a claim that was deleted in the meantime. It
+// returns errors that would affect the other domains too.
 func ignoreDomainError(err error) error {
 	switch directory.KindOf(err) {
 	case directory.KindUnavailable, directory.KindExpired, directory.KindInternal:

@@ -62,7 +62,7 @@ func TestDomain_isVerifiedByTXTRecord(t *testing.T) {
 	apitest.WantRejected(t, h, api.Do.VerifyDomain, apitest.AsOwner(org, "acme.example"), directory.KindNotFound, "")
 }
 
-// Somebody who proves a domain first has it; the others are told what to do.
+// The first organization to verify a domain gets it. Other organizations get an error that explains what to do.
 func TestDomain_belongsToFirstOrganizationThatVerifies(t *testing.T) {
 	h := newHarness(t)
 	first, second := h.CreateOrganization(t, "first"), h.CreateOrganization(t, "second")
@@ -117,7 +117,7 @@ func TestDomain_assignedByOperatorNeedsNoVerification(t *testing.T) {
 	}
 }
 
-// Resolvers have to agree, and one that fails says nothing.
+// Resolvers that fail are ignored, and all others must agree.
 func TestVerifyDomain_requiresResolversToAgree(t *testing.T) {
 	for name, test := range map[string]struct {
 		set  func(record, value string, a, b *dnstest.Server)
@@ -182,7 +182,7 @@ func TestRecheckDomains_losesDomainAfterRepeatedMisses(t *testing.T) {
 	want("b.example", "verified", true, 1)
 	h.DNS.SetMode(dnstest.Failing)
 	recheck(8 * day)
-	want("b.example", "verified", true, 1) // a failing resolver is no miss
+	want("b.example", "verified", true, 1) // a resolver failure does not count as a miss
 	h.DNS.SetMode(dnstest.Normal)
 	recheck(0)
 	recheck(day + time.Hour)
@@ -193,7 +193,8 @@ func TestRecheckDomains_losesDomainAfterRepeatedMisses(t *testing.T) {
 	}
 }
 
-// The job fails with the ledger, and goes on without a claim that went meanwhile.
+// The job fails if the ledger is unavailable, but ignores errors about a single claim, such as one that was just
+// deleted.
 func TestRecheckDomains_returnsOnlyLedgerErrors(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
@@ -221,7 +222,8 @@ func TestRecheckDomains_returnsOnlyLedgerErrors(t *testing.T) {
 	}
 }
 
-// TestVerifyDomain_toleratesFormattingMistakes: a record proves the domain in every way in which people bring it into a form.
+// A record verifies the domain despite the mistakes that users commonly make when they paste it into a DNS provider's
+// form.
 func TestVerifyDomain_toleratesFormattingMistakes(t *testing.T) {
 	h := newHarness(t)
 	for i, format := range []string{
@@ -246,7 +248,7 @@ func TestVerifyDomain_toleratesFormattingMistakes(t *testing.T) {
 	}
 }
 
-// TestVerifyDomain_findsMisplacedRecord: a record at a name that a form made is found, and the answer says what to enter.
+// If the record was created under the wrong name, the response says where it was found and which name to enter instead.
 func TestVerifyDomain_findsMisplacedRecord(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")

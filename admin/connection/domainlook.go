@@ -14,14 +14,14 @@ import (
 	"domicile/internal/egress"
 )
 
-// What resolvers say, taken together.
+// Outcomes of a DNS check across all resolvers.
 const (
-	checkFound   = "found"   // every resolver that could answer sees the record
-	checkMissing = "missing" // none of them does
-	checkUnclear = "unclear" // they differ, or none could answer; it counts for nothing
+	checkFound   = "found"   // every resolver that responded sees the record
+	checkMissing = "missing" // no resolver that responded sees the record
+	checkUnclear = "unclear" // the resolvers disagree or none responded; the result is not stored
 )
 
-// checkDNS asks the resolvers, and tells the ledger what they agree upon.
+// checkDNS queries the resolvers for a domain's challenge record, and stores the outcome in the ledger if they agree.
 func (s *Service) checkDNS(ctx context.Context, call api.Call, domain *directory.Domain) (api.DomainLook, error) {
 	result := combineAnswers(s.deps.DNS.LookupTXT(ctx, directory.ChallengeName(domain.Name)), domain.Challenge)
 	if result.Outcome == checkUnclear {
@@ -31,8 +31,8 @@ func (s *Service) checkDNS(ctx context.Context, call api.Call, domain *directory
 	return result, err
 }
 
-// combineAnswers takes what resolvers said together. One that fails says nothing; those that answer must agree, so that a record on
-// its way through the caches of the world, or one resolver that somebody lies to, decides nothing.
+// combineAnswers combines the resolvers' answers into one outcome. Resolvers that fail are ignored. The others must
+// agree, so that neither a record that is still propagating nor a single poisoned resolver can decide the outcome.
 func combineAnswers(answers []egress.Answer, challenge string) api.DomainLook {
 	result := api.DomainLook{Outcome: checkUnclear}
 	found, missing := 0, 0
@@ -61,8 +61,9 @@ func combineAnswers(answers []egress.Answer, challenge string) api.DomainLook {
 	return result
 }
 
-// containsChallenge reports whether a challenge is among the records of an answer, however it was typed: in quotes, of a word processor too, in
-// parts, in capitals or with the name before it. It is 256 random bits in lower-case base32, so nothing else can be meant.
+// containsChallenge reports whether one of the records in a DNS answer contains the challenge. It tolerates common
+// input mistakes: straight or curly quotes, a split value, upper case, and the record name in front of the value. This
+// is safe because the challenge is 256 random bits in lower-case base32 and cannot match by accident.
 func containsChallenge(answer egress.Answer, challenge string) bool {
 	return slices.ContainsFunc(answer.Records, func(record string) bool {
 		return strings.Contains(strings.Map(func(r rune) rune {
@@ -74,11 +75,13 @@ func containsChallenge(answer egress.Answer, challenge string) bool {
 	})
 }
 
-// maxZones bounds how many domains above a name are looked at.
+// maxZones limits how many parent domains are searched for a misplaced record.
 const maxZones = 4
 
-// findMisplacedRecord finds a record that was made at another name, and says which name to type for it. Forms of DNS services add the zone to
-// what is typed, so that a whole name has it twice; and some leave the name out. A hint needs no agreement of the resolvers.
+// findMisplacedRecord looks for a challenge record that was created under the wrong name. If it finds one, it sets a
+// hint in result about which name to enter instead. Many DNS providers append the zone to the name that is entered, so
+// a fully qualified name ends up with the zone twice. Some users also leave the name empty. Because this is only a
+// hint, the resolvers do not have to agree.
 func (s *Service) findMisplacedRecord(ctx context.Context, domain *directory.Domain, result *api.DomainLook) {
 	registrable, err := publicsuffix.EffectiveTLDPlusOne(domain.Name)
 	if err != nil {
@@ -106,7 +109,7 @@ func (s *Service) findMisplacedRecord(ctx context.Context, domain *directory.Dom
 	}
 }
 
-// toPrintableASCII shows the bytes of a foreign name server in ASCII.
+// toPrintableASCII replaces everything but printable ASCII characters in an untrusted DNS record with question marks.
 func toPrintableASCII(record string) string {
 	return strings.Map(func(r rune) rune {
 		if r < ' ' || r > '~' {

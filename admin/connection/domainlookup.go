@@ -7,7 +7,8 @@ import (
 	"domicile/internal/api"
 )
 
-// lookUpDomain says where addresses in a domain lead in this region. One that leads nowhere is no error.
+// lookUpDomain returns the organization and connection that handle email addresses in a domain in this region. An
+// unknown domain is not an error.
 func (s *Service) lookUpDomain(ctx context.Context, call api.Call, _ api.None) (api.DomainLookup, error) {
 	name := call.ID
 	view, err := s.Viewer.View(ctx, state.Confirmed())

@@ -8,8 +8,9 @@ import (
 	"domicile/internal/api"
 )
 
-// restrictToCaller keeps to what the author of a request may choose: a guest leaves the organization's break-glass addresses and what people may do
-// with their telephone number to its owners.
+// restrictToCaller limits the fields to what the caller is allowed to set. Requesting SCIM needs its own permission. A
+// caller who uses a setup link cannot change the organization's break-glass addresses or phone number policy, which are
+// reserved for owners.
 func (f *connectionRequestFields) restrictToCaller(call api.Call, o *state.Organization, old *directory.ConnectionRequest) error {
 	if f.directorySync && !call.HasScope("directory-sync:set-up") {
 		return directory.Errorf(directory.KindForbidden, "directory_sync", "neither this key nor this link lets you ask for SCIM")
@@ -26,7 +27,7 @@ func (f *connectionRequestFields) restrictToCaller(call api.Call, o *state.Organ
 		return directory.Errorf(directory.KindForbidden, "break_glass", "only an owner of the organization who is signed in may choose break-glass addresses")
 	}
 	f.phone, f.breakGlass = phone, breakGlass
-	if choices := f.choices(); choices.ValidateBreakGlass(org) != nil { // an owner chose some in domains that are no longer asked for
+	if choices := f.choices(); choices.ValidateBreakGlass(org) != nil { // an owner chose addresses in domains that the request no longer includes
 		f.breakGlass = org.BreakGlass
 	}
 	return nil

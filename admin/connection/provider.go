@@ -11,10 +11,10 @@ import (
 	"domicile/internal/collections"
 )
 
-// maxListedConnections is how many of the connections to a provider are named.
+// maxListedConnections limits how many connections are listed for each identity provider.
 const maxListedConnections = 20
 
-// listProviders returns a page of the identity providers of which the region keeps a document, by issuer. Errors: KindInvalid.
+// listProviders returns a page of the identity providers whose documents the region stores, sorted by issuer.
 func (s *Service) listProviders(ctx context.Context, _ api.Call, in api.ProviderQuery) (api.Providers, error) {
 	size, after, err := paging.Parse(in.Paging)
 	if err != nil {
@@ -34,7 +34,8 @@ func (s *Service) listProviders(ctx context.Context, _ api.Call, in api.Provider
 	return api.Providers{NextPage: next, Providers: collections.Map(providers, func(p *directory.Provider) api.Provider { return toAPIProvider(view, p) })}, nil
 }
 
-// toAPIProvider returns what the region keeps of a provider, but for the documents themselves, with who signs in there.
+// toAPIProvider converts a stored identity provider to its API form. The result lists the connections that use the
+// provider, and omits the stored documents.
 func toAPIProvider(view *state.View, p *directory.Provider) api.Provider {
 	resp := api.Provider{Issuer: p.Issuer, Fetched: p.Metadata.Fetched.UTCOrNil(), KeysFetched: p.Keys.Fetched.UTCOrNil()}
 	for c := range view.ConnectionsTo(p.Issuer) {

@@ -19,17 +19,17 @@ import (
 	"domicile/internal/collections"
 )
 
-// connectionRequestFields is what an owner chooses about a connection.
+// connectionRequestFields holds the settings that an owner enters in a connection request.
 type connectionRequestFields struct {
 	registration
-	domains    []string // that the connection is for, folded; those that the organization does not have are claimed
-	breakGlass []string // addresses in one of domains or below one
+	domains    []string // case-folded; domains that the organization does not own yet are claimed
+	breakGlass []string // email addresses in the request's or the organization's domains, or their subdomains
 	phone      directory.PhonePolicy
 
 	directorySync        bool
-	requireUnusedDomains bool // none may lead to another connection
+	requireUnusedDomains bool // reject domains that belong to another connection
 
-	current *directory.ConnectionRequestChoices // what was there when it was said; nil: the ledger cannot keep anything as it is yet
+	current *directory.ConnectionRequestChoices // active settings when the input was received; nil if the ledger's level cannot track unchanged fields
 }
 
 func fromAPIRequestFields(in *api.RequestFields) connectionRequestFields {
@@ -39,7 +39,8 @@ func fromAPIRequestFields(in *api.RequestFields) connectionRequestFields {
 	}
 }
 
-// currentSettings returns what is in force for a request, and as the fields of one that would change nothing.
+// currentSettings returns the active settings that a request would replace. It also returns them as the API fields of a
+// request that changes nothing.
 func currentSettings(o *state.Organization, request *directory.ConnectionRequest) (*directory.ConnectionRequestChoices, api.RequestFields) {
 	active, _ := o.Connection(request.Connection)
 	current := directory.CurrentChoices(active, o.Record())
@@ -52,7 +53,8 @@ func currentSettings(o *state.Organization, request *directory.ConnectionRequest
 	return current, fields
 }
 
-// EffectiveRequest returns a request as it would be in force now: with what is there where it leaves that as it is.
+// EffectiveRequest returns a request as it would take effect now. Fields that the request leaves unchanged are filled
+// in from the active settings.
 func EffectiveRequest(o *state.Organization, request *directory.ConnectionRequest) *directory.ConnectionRequest {
 	active, _ := o.Connection(request.Connection)
 	effective := *request
@@ -60,15 +62,15 @@ func EffectiveRequest(o *state.Organization, request *directory.ConnectionReques
 	return &effective
 }
 
-// Which client secret a connection would have.
+// States of the client secret that a connection would have if a request were activated.
 const (
-	secretGiven     = "given"      // the request brings one
-	secretKept      = "kept"       // the connection has one, for the same client of the same provider
-	secretMissing   = "missing"    // there is none yet
-	secretNotNeeded = "not_needed" // the auth method has none
+	secretGiven     = "given"      // the request contains a secret
+	secretKept      = "kept"       // the connection keeps its secret, because the issuer and client ID are unchanged
+	secretMissing   = "missing"    // a secret is required but has not been provided
+	secretNotNeeded = "not_needed" // the auth method does not use a secret
 )
 
-// toAPIConnectionRequest compares a request with what is in force.
+// toAPIConnectionRequest converts a request to its API form, including how it differs from the active settings.
 func (s *Service) toAPIConnectionRequest(o *state.Organization, r *directory.ConnectionRequest) api.ConnectionRequest {
 	r = EffectiveRequest(o, r)
 	active, _ := o.Connection(r.Connection)
@@ -91,10 +93,12 @@ func (s *Service) toAPIConnectionRequest(o *state.Organization, r *directory.Con
 	return resp
 }
 
-// createConnectionRequest makes a draft of a request. The authority's discovery document is fetched at once, as by Put, and
-// the domains are claimed. Errors: KindInvalid with the field, KindNotFound, KindForbidden when the plan does not include
-// sign-in, KindConflict when a domain is another organization's, another connection of the region has the client, or another
-// request for the connection is under way, KindTooLarge.
+// createConnectionRequest creates a draft request and claims its domains. Like Put, it fetches the discovery document
+// immediately.
+//
+// It returns KindForbidden if the plan does not include sign-in. It returns KindConflict if a domain belongs to another
+// organization, if another connection in the region uses the same client, or if the connection already has an open
+// request.
 func (s *Service) createConnectionRequest(ctx context.Context, call api.Call, in api.Patch[api.NewConnectionRequest]) (api.ConnectionRequest, error) {
 	body, err := in.Apply(api.NewConnectionRequest{})
 	if err != nil {
@@ -123,7 +127,7 @@ func (s *Service) createConnectionRequest(ctx context.Context, call api.Call, in
 		return api.ConnectionRequest{}, err
 	}
 	err = s.writeConnectionRequest(ctx, call, next, fields)
-	if e, ok := errors.AsType[*directory.Error](err); ok && connection == "" && e.Field == "connection" { // somebody was faster
+	if e, ok := errors.AsType[*directory.Error](err); ok && connection == "" && e.Field == "connection" { // a concurrent request took this connection ID
 		next.Connection = directory.ConnectionID(s.deps.NewID())
 		err = s.writeConnectionRequest(ctx, call, next, fields)
 	}
@@ -134,10 +138,11 @@ func (s *Service) createConnectionRequest(ctx context.Context, call api.Call, in
 	return s.getRequestWithDiscovery(ctx, call, discovery)
 }
 
-// editConnectionRequest changes what a request asks for; whatever its state was, it is a draft again. A kept client secret survives
-// only while issuer and client id stay the same, as by Put; an edit that would lose it is refused. Errors as of
-// createConnectionRequest, KindConflict for a request that is or was in force, and KindStale when the version that was read is not
-// the present one.
+// editConnectionRequest changes a request and resets it to a draft. As with Put, an existing client secret is kept only
+// if the issuer and client ID stay the same. An edit that would lose the secret is rejected.
+//
+// It returns the same errors as createConnectionRequest. It also returns KindConflict if the request has ever been
+// activated, and KindStale if the given version is not the current one.
 func (s *Service) editConnectionRequest(ctx context.Context, call api.Call, in api.Patch[api.ConnectionRequestEdit]) (api.ConnectionRequest, error) {
 	body, err := in.Apply(api.ConnectionRequestEdit{})
 	if err != nil {
@@ -174,15 +179,16 @@ func (s *Service) editConnectionRequest(ctx context.Context, call api.Call, in a
 	return s.getRequestWithDiscovery(ctx, call, discovery)
 }
 
-// getRequestWithDiscovery returns a request with what its provider said of itself just now.
+// getRequestWithDiscovery returns a request together with the discovery result that was just fetched for it.
 func (s *Service) getRequestWithDiscovery(ctx context.Context, call api.Call, discovery *api.Discovery) (api.ConnectionRequest, error) {
 	resp, err := s.getConnectionRequest(ctx, call, api.None{})
 	resp.Discovery = discovery
 	return resp, err
 }
 
-// prepareRequest puts what somebody says of a request over what is in force, checks it, first without the network, and claims its domains. previous
-// returns the request that it is put into, if it may be.
+// prepareRequest applies the caller's patch to the active settings, validates the result, and claims its domains.
+// Checks that need no network access run first. findTarget returns the request to write to, or an error if it cannot be
+// written.
 func (s *Service) prepareRequest(
 	ctx context.Context, call api.Call, applyPatch func(api.RequestFields) (api.RequestFields, error),
 	findTarget func(*state.Organization) (*directory.ConnectionRequest, error),
@@ -227,7 +233,8 @@ func (s *Service) prepareRequest(
 	return &in, discovery, s.claimDomains(ctx, call, in.domains)
 }
 
-// restoreUnchangedName takes a name that is as it was shown for one that nobody chose.
+// restoreUnchangedName keeps the stored name if the caller sent back the displayed name unchanged, so that a generated
+// name does not become an explicit one.
 func (f *connectionRequestFields) restoreUnchangedName(o *state.Organization, old *directory.ConnectionRequest, current *directory.ConnectionRequestChoices) {
 	before := old.ToConnection()
 	if old.Version == 0 {
@@ -239,7 +246,7 @@ func (f *connectionRequestFields) restoreUnchangedName(o *state.Organization, ol
 	}
 }
 
-// normalizeAndValidate gives zero values their meaning and checks the rest. It names all that is wrong.
+// normalizeAndValidate fills in defaults and validates the fields. It reports all validation errors together.
 func (f *connectionRequestFields) normalizeAndValidate(now time.Time, view *state.View, o *state.Organization, old *directory.ConnectionRequest) error {
 	errs := []error{f.registration.normalizeAndValidate(now)}
 	choices := f.choices()
@@ -266,7 +273,7 @@ func (f *connectionRequestFields) choices() directory.ConnectionRequestChoices {
 	}
 }
 
-// checkDomainOwners refuses domains of other organizations, before anything is written.
+// checkDomainOwners rejects domains that belong to other organizations, before anything is written.
 func (f *connectionRequestFields) checkDomainOwners(view *state.View, org directory.OrganizationID) error {
 	for _, name := range f.domains {
 		if holder, taken := view.OrganizationByDomain(name); taken && holder.Record().ID != org {
@@ -276,8 +283,9 @@ func (f *connectionRequestFields) checkDomainOwners(view *state.View, org direct
 	return nil
 }
 
-// checkSecretNotLost refuses fields that would leave a request without the client secret that it has, or that its connection keeps: it
-// was given for another client, and the person who changes that has the new one at hand.
+// checkSecretNotLost rejects an edit that changes the client without providing a new secret, if the request or its
+// connection has a secret. The old secret is valid only for the old client, and a user who changes the client should
+// have the new secret available.
 func (f *connectionRequestFields) checkSecretNotLost(o *state.Organization, old *directory.ConnectionRequest) error {
 	choices := f.choices()
 	if old.Version == 0 || !f.ClientSecret.IsZero() || !f.AuthMethod.NeedsSecret() || old.ToConnection().SameCredentialType(choices.ToConnection()) {
@@ -295,8 +303,8 @@ func (f *connectionRequestFields) checkSecretNotLost(o *state.Organization, old 
 		"client_id are others now: send the new client's secret too, or choose the auth_method private_key_jwt")
 }
 
-// checkClientUnused refuses the client of another connection of the region, before somebody reviews what cannot be put in force. Whose it
-// is is said to its own organization only.
+// checkClientUnused rejects a client that another connection in the region uses, so that no one reviews a request that
+// cannot be activated. The error names the other connection only if it belongs to the same organization.
 func checkClientUnused(view *state.View, o *state.Organization, request *directory.ConnectionRequest, issuer, clientID string) error {
 	holder, taken := view.ConnectionByClient(issuer, clientID)
 	switch {
@@ -311,7 +319,7 @@ func checkClientUnused(view *state.View, o *state.Organization, request *directo
 	}
 }
 
-// writeConnectionRequest puts the fields into a request in place of old, which has no version if it is new.
+// writeConnectionRequest stores the fields as the next version of old. For a new request, old.Version is zero.
 func (s *Service) writeConnectionRequest(ctx context.Context, call api.Call, old *directory.ConnectionRequest, in *connectionRequestFields) error {
 	choices := in.choices()
 	var err error
@@ -331,16 +339,19 @@ func (s *Service) writeConnectionRequest(ctx context.Context, call api.Call, old
 	return err
 }
 
-// stepConnectionRequest returns the operation that takes a step. Errors: KindInvalid with the field, among them client_secret where there is
-// none yet, KindNotFound, KindForbidden when the plan does not include sign-in, KindConflict from a state that does not allow it, when
-// another connection of the region has the client, and where trust is wanted and was not given, KindStale.
+// stepConnectionRequest returns the operation that runs the given step on a request.
+//
+// The operation returns KindInvalid if a required client secret is missing, KindForbidden if the plan does not include
+// sign-in, and KindStale if the version is outdated. It returns KindConflict if the request's state does not allow the
+// step, if another connection in the region uses the same client, or if trust_shared_callback is required but not set.
 func (s *Service) stepConnectionRequest(step directory.ConnectionRequestStep) api.Method[api.ConnectionRequestStep, api.ConnectionRequest] {
 	return func(ctx context.Context, call api.Call, in api.ConnectionRequestStep) (api.ConnectionRequest, error) {
 		return s.runStep(ctx, call, step, api.ConnectionRequestApproval{ConnectionRequestStep: in})
 	}
 }
 
-// approveConnectionRequest takes the step that may want the operator's trust in the provider.
+// approveConnectionRequest approves a request. Unlike the other steps, it may require the operator to confirm that the
+// identity provider is trusted.
 func (s *Service) approveConnectionRequest(ctx context.Context, call api.Call, in api.ConnectionRequestApproval) (api.ConnectionRequest, error) {
 	return s.runStep(ctx, call, directory.StepApprove, in)
 }
@@ -379,7 +390,8 @@ func (s *Service) runStep(ctx context.Context, call api.Call, step directory.Con
 	return resp, err
 }
 
-// isClientRejected reports whether the provider of a connection knows nothing of our client there, or lets it in by none of its means.
+// isClientRejected reports whether a connection's identity provider does not know the client or rejects all of its
+// credentials.
 func (s *Service) isClientRejected(ctx context.Context, call api.Call, connection string) bool {
 	o, err := s.Organization(ctx, call)
 	if err != nil {
@@ -400,10 +412,12 @@ func validateStep(step directory.ConnectionRequestStep, in *api.ConnectionReques
 	return input.ValidateNote(in.Note, step == directory.StepReturn)
 }
 
-// trustedNote begins the note of an approval with trust, so that the audit log has it whatever follows.
+// trustedNote starts the note of an approval with trust_shared_callback. It comes first so that the audit log always
+// records it, however long the rest of the note is.
 const trustedNote = "Trusted at the shared redirect address, although the provider does not say who it is in its answers."
 
-// buildStepNote returns the words that go with a step. An approval that takes trust says that it was given.
+// buildStepNote returns the note to store with a step. If an approval requires trust_shared_callback, the note records
+// that it was set.
 func buildStepNote(step directory.ConnectionRequestStep, request *directory.ConnectionRequest, in *api.ConnectionRequestApproval) (string, error) {
 	if step != directory.StepApprove || !request.SharesRedirectWithoutIssuer() {
 		return in.Note, nil
@@ -418,7 +432,8 @@ func buildStepNote(step directory.ConnectionRequestStep, request *directory.Conn
 	return note, nil
 }
 
-// checkSharedCallbackTrust wants an operator's word for a provider that calls back at the shared address and need not say who it is.
+// checkSharedCallbackTrust requires the operator's explicit trust for an identity provider that uses the shared
+// redirect address but does not identify itself in its responses.
 func checkSharedCallbackTrust(s *directory.ConnectionSettings, trusted bool) error {
 	if trusted || !s.SharesRedirectWithoutIssuer() {
 		return nil
@@ -428,7 +443,8 @@ func checkSharedCallbackTrust(s *directory.ConnectionSettings, trusted bool) err
 		"another provider's. Have the connection's own redirect address registered instead, unless you trust this provider")
 }
 
-// checkStepAllowed checks what the ledger could not explain to the person who has to fix it.
+// checkStepAllowed checks the preconditions of a step before it is proposed, because the ledger's own errors would not
+// tell the user how to fix the problem.
 func checkStepAllowed(view *state.View, o *state.Organization, request *directory.ConnectionRequest, step directory.ConnectionRequestStep) error {
 	if !request.State.AllowsStep(step) {
 		return directory.Errorf(directory.KindConflict, "state", "the request is %s; it cannot take the step %q", request.State, step)
@@ -460,7 +476,7 @@ func checkStepAllowed(view *state.View, o *state.Organization, request *director
 	return nil
 }
 
-// getConnectionRequest finds a connection request of an organization. Errors: KindNotFound.
+// getConnectionRequest returns a connection request of an organization.
 func (s *Service) getConnectionRequest(ctx context.Context, call api.Call, _ api.None) (api.ConnectionRequest, error) {
 	o, err := s.Organization(ctx, call)
 	if err != nil {
@@ -473,8 +489,8 @@ func (s *Service) getConnectionRequest(ctx context.Context, call api.Call, _ api
 	return s.toAPIConnectionRequest(o, request), nil
 }
 
-// checkConnectionRequest asks the provider of a request again what it says about itself. Errors: KindInvalid about the issuer when it
-// cannot be asked or is another one by now, KindNotFound.
+// checkConnectionRequest fetches the discovery document for a request again. It returns KindInvalid for the issuer
+// field if the document cannot be fetched or now names a different issuer.
 func (s *Service) checkConnectionRequest(ctx context.Context, call api.Call, o *state.Organization, _ api.None) (api.Discovery, error) {
 	request, err := findConnectionRequest(o, call, 0)
 	if err != nil {
@@ -487,13 +503,13 @@ func (s *Service) checkConnectionRequest(ctx context.Context, call api.Call, o *
 	return *found, nil
 }
 
-// listConnectionRequests returns an organization's connection requests, oldest first. Errors: KindNotFound.
+// listConnectionRequests returns an organization's connection requests, oldest first.
 func (s *Service) listConnectionRequests(_ context.Context, _ api.Call, o *state.Organization, _ api.None) (api.ConnectionRequests, error) {
 	all := slices.SortedStableFunc(o.ConnectionRequests(), func(a, b *directory.ConnectionRequest) int { return cmp.Compare(a.Created, b.Created) })
 	return api.ConnectionRequests{Requests: collections.Map(all, func(r *directory.ConnectionRequest) api.ConnectionRequest { return s.toAPIConnectionRequest(o, r) })}, nil
 }
 
-// reviewConnectionRequests returns a page of the requests of all organizations, by organization and id. Errors: KindInvalid.
+// reviewConnectionRequests returns a page of the requests of all organizations, sorted by organization and ID.
 func (s *Service) reviewConnectionRequests(ctx context.Context, _ api.Call, in api.ConnectionRequestQuery) (api.ConnectionRequests, error) {
 	size, after, err := paging.Parse(in.Paging)
 	if err != nil {
@@ -518,7 +534,7 @@ func (s *Service) reviewConnectionRequests(ctx context.Context, _ api.Call, in a
 	})}, nil
 }
 
-// allConnectionRequests iterates over the requests of the region by organization and id.
+// allConnectionRequests iterates over all requests in the region, sorted by organization and ID.
 func allConnectionRequests(view *state.View) iter.Seq[*directory.ConnectionRequest] {
 	return func(yield func(*directory.ConnectionRequest) bool) {
 		for o := range view.Organizations() {
@@ -531,13 +547,14 @@ func allConnectionRequests(view *state.View) iter.Seq[*directory.ConnectionReque
 	}
 }
 
-// deleteConnectionRequest removes a request that is not in force. Errors: KindNotFound, KindConflict.
+// deleteConnectionRequest deletes a request. It returns KindConflict if the request is active.
 func (s *Service) deleteConnectionRequest(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
 	_, err := s.Propose(ctx, call, &command.DeleteConnectionRequest{ID: directory.ConnectionRequestID(call.ID)})
 	return api.None{}, err
 }
 
-// findConnectionRequest finds a request at a version, as it would be in force now; 0 is any version.
+// findConnectionRequest returns the effective form of the request that the call names; see EffectiveRequest. Unless
+// version is 0, the request must be at that version.
 func findConnectionRequest(o *state.Organization, call api.Call, version uint64) (*directory.ConnectionRequest, error) {
 	request, ok := o.ConnectionRequest(directory.ConnectionRequestID(call.ID))
 	if !ok {
@@ -549,7 +566,8 @@ func findConnectionRequest(o *state.Organization, call api.Call, version uint64)
 	return EffectiveRequest(o, request), nil
 }
 
-// secretState says which secret the connection of a request would have; active is nil where there is none yet.
+// secretState returns the state of the client secret that a request's connection would have. active is nil if the
+// connection does not exist yet.
 func secretState(request *directory.ConnectionRequest, active *directory.Connection) string {
 	switch {
 	case !request.AuthMethod.NeedsSecret():
@@ -563,7 +581,7 @@ func secretState(request *directory.ConnectionRequest, active *directory.Connect
 	}
 }
 
-// checkPlanAllowsSCIM checks that an organization's plan includes the SCIM that a connection request asks for.
+// checkPlanAllowsSCIM returns an error if SCIM is requested but the organization's plan does not include it.
 func checkPlanAllowsSCIM(view *state.View, o *state.Organization, requested bool) error {
 	if allowed := view.Settings().Allows(o.Record().Plan); requested && !allowed.SCIM {
 		return input.NotInPlan("directory_sync", "SCIM", allowed.Name)

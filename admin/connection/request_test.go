@@ -15,7 +15,7 @@ import (
 	"domicile/internal/api"
 )
 
-// toEdit is the same wish for a request that is there, whatever its version.
+// toEdit converts the input for a new request to an edit of an existing request, without a version.
 func toEdit(in api.NewConnectionRequest) api.ConnectionRequestEdit {
 	return api.ConnectionRequestEdit{RequestFields: in.RequestFields}
 }
@@ -32,7 +32,7 @@ func TestConnectionRequest_goesFromDraftToActive(t *testing.T) {
 	if want := []api.ConnectionRequestDomain{{Name: "acme.example", State: "pending"}}; !slices.Equal(r.Domains, want) {
 		t.Fatalf("domains %+v", r.Domains)
 	}
-	apitest.WantRejected(t, h, api.Do.GetConnection, apitest.AsOperator(org, r.Connection), directory.KindNotFound, "") // a draft has none
+	apitest.WantRejected(t, h, api.Do.GetConnection, apitest.AsOperator(org, r.Connection), directory.KindNotFound, "") // a draft has no connection yet
 	setup := r.ConnectionSetup
 	if !strings.HasSuffix(setup.RedirectURI, "/signin-oidc/"+r.Connection) {
 		t.Fatalf("the provider is to call back at %s", setup.RedirectURI)
@@ -64,7 +64,7 @@ func TestConnectionRequest_goesFromDraftToActive(t *testing.T) {
 	wantEnabled(true)
 }
 
-// Every step from every state: what is not on the list is refused and changes nothing.
+// This test tries every step from every state. A step that is not allowed must be rejected and change nothing.
 func TestStepConnectionRequest_allowsOnlyValidTransitions(t *testing.T) {
 	for from, test := range map[string]struct{ path, allowed []string }{
 		"draft":             {nil, []string{"submit"}},
@@ -125,7 +125,7 @@ func TestStepConnectionRequest_rejectsInvalidInput(t *testing.T) {
 	}
 }
 
-// What was reviewed is what is activated: an edit takes an approved request back to a draft.
+// Editing an approved request resets it to a draft, so that only reviewed settings can be activated.
 func TestEditConnectionRequest_resetsApproval(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
@@ -144,7 +144,7 @@ func TestEditConnectionRequest_resetsApproval(t *testing.T) {
 	apitest.WantRejected(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, r.ID), directory.KindConflict, "state", apitest.FullPatch(in))
 }
 
-// editAndWantSecret edits a request of an organization, and checks which secret its connection would have then.
+// editAndWantSecret edits a request and checks the state of its client secret afterward.
 func (h *harness) editAndWantSecret(t *testing.T, org, id string, in api.NewConnectionRequest, secret string) {
 	t.Helper()
 	if r := apitest.Run(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, id), apitest.FullPatch(toEdit(in))); r.ClientSecret != secret {
@@ -152,7 +152,7 @@ func (h *harness) editAndWantSecret(t *testing.T, org, id string, in api.NewConn
 	}
 }
 
-// A secret is never shown to another party than the one it was given for.
+// A client secret must never be sent to an issuer or client other than the one it was entered for.
 func TestAttack44_requestDoesNotReuseSecretForAnotherClient(t *testing.T) {
 	h, issuer, other := newHarness(t), admintest.NewIssuer(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
@@ -176,7 +176,7 @@ func TestAttack44_requestDoesNotReuseSecretForAnotherClient(t *testing.T) {
 			if stored, _ := h.StoredOrganization(org).ConnectionRequest(directory.ConnectionRequestID(r.ID)); len(stored.ClientSecret) != 0 {
 				t.Fatal("the ledger still has the secret")
 			}
-			h.editAndWantSecret(t, org, r.ID, keep, "missing") // it does not come back
+			h.editAndWantSecret(t, org, r.ID, keep, "missing") // switching back does not restore the secret
 			apitest.WantRejected(t, h, api.Do.SubmitConnectionRequest, apitest.AsOwner(org, r.ID), directory.KindInvalid, "client_secret")
 			h.editAndWantSecret(t, org, r.ID, apitest.NewConnectionRequest(issuer), "given")
 		})
@@ -191,7 +191,7 @@ func TestAttack44_requestDoesNotReuseSecretForAnotherClient(t *testing.T) {
 		}
 		same := apitest.NewConnectionRequest(issuer)
 		same.ClientSecret = ""
-		h.editAndWantSecret(t, org, next.ID, same, "kept") // as the connection is
+		h.editAndWantSecret(t, org, next.ID, same, "kept") // same client as the active connection
 		apitest.WantRejected(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, next.ID), directory.KindInvalid, "client_secret", apitest.FullPatch(toEdit(change)))
 		h.editAndWantSecret(t, org, next.ID, apitest.NewConnectionRequest(other), "given")
 		change.AuthMethod = "private_key_jwt"
@@ -202,7 +202,8 @@ func TestAttack44_requestDoesNotReuseSecretForAnotherClient(t *testing.T) {
 	})
 }
 
-// A client that another connection of the region has is refused before anybody reviews it, and whose it is is not said.
+// A client that another connection in the region uses is rejected before review. The error does not reveal which
+// organization uses it.
 func TestConnectionRequest_rejectsClientInUse(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org, other := h.CreateOrganization(t, "acme"), h.CreateOrganization(t, "other")
@@ -229,7 +230,7 @@ func TestConnectionRequest_rejectsClientInUse(t *testing.T) {
 	}
 	in.ClientID = "our own"
 	apitest.Run(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, early.ID), apitest.FullPatch(toEdit(in)))
-	// In the organization itself it is said which connection that is; a request for it may go on.
+	// Within the same organization, the error names the connection, and a request to change that connection is allowed.
 	if msg := apitest.WantRejected(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(other), directory.KindConflict, "client_id", apitest.FullPatch(taken)); !strings.Contains(msg, strconv.Quote(holder.Name)) || strings.Contains(msg, holder.Connection) {
 		t.Errorf("at home: %s", msg)
 	}
@@ -243,7 +244,8 @@ func (h *harness) lastAuditRow(t *testing.T, org string) api.AuditRow {
 	return apitest.Run(t, h, api.Do.ListAudit, apitest.AsOperator(org), api.AuditQuery{Paging: api.Paging{PageSize: 1}}).Rows[0]
 }
 
-// A provider at the shared redirect address that does not say who it is takes the operator's word, which the log keeps.
+// If an identity provider uses the shared redirect address without identifying itself, the operator must explicitly
+// trust it. The audit log records that decision.
 func TestConnectionRequest_requiresTrustForSharedCallback(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
@@ -264,7 +266,7 @@ func TestConnectionRequest_requiresTrustForSharedCallback(t *testing.T) {
 	}
 	h.RunSteps(t, r, "activate")
 
-	// Where it says who it is, or has an address of its own, no confirmation of trust is needed, and none is noted.
+	// If the identity provider identifies itself, no confirmation of trust is required or added to the note.
 	issuer.Set("authorization_response_iss_parameter_supported", true)
 	in.ClientID, in.Domains = "second", nil
 	if r := h.CreateRequest(t, org, in, "submit", "approve"); r.Note != "look again" {
@@ -272,7 +274,7 @@ func TestConnectionRequest_requiresTrustForSharedCallback(t *testing.T) {
 	}
 }
 
-// So does the operator who puts such a connection.
+// The operator must also confirm trust when creating or replacing a connection directly.
 func TestPutConnection_requiresTrustForSharedCallback(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
@@ -326,7 +328,7 @@ func TestConnectionRequest_updatesExistingConnection(t *testing.T) {
 	}
 }
 
-// A connection that gives up its secret has none any more, nor its end; the reviewer sees that.
+// Switching to private_key_jwt removes the client secret and its expiry, and the reviewer sees that change.
 func TestConnectionRequest_switchToPrivateKeyRemovesSecret(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
@@ -393,7 +395,7 @@ func TestCreateConnectionRequest_rejectsInvalidInput(t *testing.T) {
 	apitest.WantRejected(t, h, api.Do.CreateConnectionRequest, apitest.AsOperator("nobody"), directory.KindNotFound, "", apitest.FullPatch(apitest.NewConnectionRequest(issuer)))
 }
 
-// Somebody who makes many at once gets as many as there may be.
+// The limit on requests per organization holds when many are created concurrently.
 func TestCreateConnectionRequest_enforcesLimit(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
@@ -417,7 +419,7 @@ func TestCreateConnectionRequest_enforcesLimit(t *testing.T) {
 	}
 }
 
-// Of many activations at once one counts; the others find the request in force.
+// Only one of many concurrent activations succeeds. The others fail because the request is already active.
 func TestStepConnectionRequest_onlyOneConcurrentActivationSucceeds(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")

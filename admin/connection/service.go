@@ -12,7 +12,7 @@ import (
 	"domicile/internal/seal"
 )
 
-// Deps are the dependencies of a Service. All fields are required.
+// Deps holds the dependencies of a Service. All fields are required.
 type Deps struct {
 	Keyring  *seal.Keyring
 	Identity seal.Identity // the region and cluster that sealed secrets are bound to
@@ -21,7 +21,8 @@ type Deps struct {
 	DNS      *egress.Resolver // looks up domain verification records
 	NewID    func() string
 	Now      func() time.Time
-	// RejectsSecrets reports whether the identity provider rejects a connection's newest client secret, and whether it rejects all of them.
+	// RejectsSecrets reports whether the identity provider rejects a connection's newest client secret, and whether it
+	// rejects all of them.
 	RejectsSecrets func(context.Context, *directory.Connection) (newest, all bool)
 	// LocksOut reports whether a user can sign in before a change but not after it.
 	LocksOut func(before, after *state.View, organization directory.OrganizationID, user *directory.User, now directory.Time) bool

@@ -9,9 +9,11 @@ import (
 	"domicile/internal/api"
 )
 
-// setConnectionEnabled returns the operation that turns a connection on or off as it is; one that is so already stays. The request that is in
-// force for it goes along. Errors: KindNotFound; when it is turned on also KindForbidden where the plan does not include sign-in, and KindConflict
-// where one of its domains leads to another connection by now.
+// setConnectionEnabled returns the operation that enables or disables a connection without changing its other settings.
+// The operation is idempotent, and also moves the connection's request to the matching state.
+//
+// Enabling returns KindForbidden if the plan does not include sign-in, and KindConflict if one of the domains now
+// belongs to another connection.
 func (s *Service) setConnectionEnabled(enabled bool) api.Method[api.None, api.Connection] {
 	return func(ctx context.Context, call api.Call, _ api.None) (api.Connection, error) {
 		err := s.Change(ctx, call, func(view *state.View, o *state.Organization) error {
@@ -40,8 +42,9 @@ func (s *Service) setConnectionEnabled(enabled bool) api.Method[api.None, api.Co
 	}
 }
 
-// findRequestToToggle finds the request whose step turns a connection on or off: the one in force, or that was last; nil: there is none, because
-// the operator made the connection, or turned it off without a request.
+// findRequestToToggle returns the request whose state change enables or disables the connection, and the state to move
+// it to. That is the active request when disabling, or the most recently disabled one when enabling. It returns nil if
+// there is no such request, because the operator created or disabled the connection directly.
 func findRequestToToggle(o *state.Organization, next *directory.Connection) (found *directory.ConnectionRequest, to directory.ConnectionRequestState) {
 	for request := range o.ConnectionRequests() {
 		switch {

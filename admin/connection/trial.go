@@ -10,7 +10,8 @@ import (
 	"domicile/internal/api"
 )
 
-// Sandbox is a throw-away ledger: whatever runs on it does all that it does, and nobody ever sees it.
+// Sandbox is a temporary copy of the ledger. Commands have their full effect on the copy, but are never visible outside
+// it.
 type Sandbox struct {
 	view   *state.View
 	dryRun func(*state.View, command.Command) (command.Result, *state.View)
@@ -28,7 +29,7 @@ func (s *Sandbox) Propose(_ context.Context, c command.Command) (command.Result,
 // View implements state.Viewer.
 func (s *Sandbox) View(context.Context, state.Freshness) (*state.View, error) { return s.view, nil }
 
-// HasUser reports whether an organization has a person there.
+// HasUser reports whether the user exists in the organization in the sandbox.
 func (s *Sandbox) HasUser(organization directory.OrganizationID, user directory.ResourceID) bool {
 	o, ok := s.view.Organization(organization)
 	if ok {
@@ -37,7 +38,7 @@ func (s *Sandbox) HasUser(organization directory.OrganizationID, user directory.
 	return ok
 }
 
-// newSandbox returns a throw-away copy of the region's ledger, and a console that works on it.
+// newSandbox returns a temporary copy of the region's ledger and a Service that operates on it.
 func (s *Service) newSandbox(ctx context.Context) (*Sandbox, *Service, error) {
 	view, err := s.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
@@ -47,8 +48,9 @@ func (s *Service) newSandbox(ctx context.Context) (*Sandbox, *Service, error) {
 	return sandbox, New(ledger.Ledger{Proposer: sandbox, Viewer: ledger.Viewer{Viewer: sandbox}, Try: s.Try}, s.deps), nil
 }
 
-// PrepareTestSignIn returns a throw-away ledger in which a connection request is in force, or a connection is on, for a sign-in that is only
-// a test. It does not check permissions. Errors: those of the steps that the request still has before it.
+// PrepareTestSignIn returns a sandbox for a test sign-in, in which the connection request that the call names is
+// active. If the call names a connection instead, that connection is enabled. It does not check permissions. It returns
+// the error of any remaining step of the request that fails.
 func (s *Service) PrepareTestSignIn(ctx context.Context, call api.Call) (*Sandbox, error) {
 	sandbox, svc, err := s.newSandbox(ctx)
 	if err != nil {
@@ -73,17 +75,18 @@ func (s *Service) PrepareTestSignIn(ctx context.Context, call api.Call) (*Sandbo
 	return sandbox, err
 }
 
-// maxPreviewUsers bounds the people in a preview.
+// maxPreviewUsers limits the number of users that a preview lists.
 const maxPreviewUsers = 100
 
-// previewSignIn tells whom a change would sign out or lock out. Errors: KindInvalid unless it is one change; those of the change.
+// previewSignIn returns the users whom a change would sign out or lock out. The input must describe exactly one change.
+// If the change itself would fail, previewSignIn returns that error.
 func (s *Service) previewSignIn(ctx context.Context, call api.Call, in api.SignInTrial) (api.SignInPreview, error) {
 	sandbox, svc, err := s.newSandbox(ctx)
 	if err != nil {
 		return api.SignInPreview{}, err
 	}
 	view := sandbox.view
-	call.Authority = api.Operator // the caller was checked already; some of the changes are the operator's
+	call.Authority = api.Operator // the caller is already authorized, and some of these changes require the operator
 	switch in {
 	case api.SignInTrial{}:
 		err = singleChangeError()
@@ -148,7 +151,8 @@ func hasSession(o *state.Organization, session *directory.Session) bool {
 	return false
 }
 
-// LastSignIn is when somebody last signed in through an enabled connection, as far as the log of sign-ins has it; 0: nobody.
+// LastSignIn returns the time of the most recent sign-in through an enabled connection, or 0 if the sign-in log has
+// none.
 func LastSignIn(o *state.Organization) directory.Time {
 	for row := range o.SignIns() {
 		if connection, ok := o.Connection(row.Connection); ok && connection.Enabled && row.At >= connection.Created {

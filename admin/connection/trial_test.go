@@ -10,7 +10,8 @@ import (
 	"domicile/internal/api"
 )
 
-// A preview says who would be locked out, and changes nothing. Owners may only require what has worked once.
+// A preview lists who would be locked out and changes nothing. Owners can require SSO only after it has worked at least
+// once.
 func TestPreviewSignIn_listsLockedOutUsers(t *testing.T) {
 	h := newHarness(t)
 	org := apitest.Run(t, h, api.Do.CreateOrganization, apitest.AsOperator(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{
@@ -18,7 +19,7 @@ func TestPreviewSignIn_listsLockedOutUsers(t *testing.T) {
 	}}).ID
 	ann := apitest.Run(t, h, api.Do.InviteUser, apitest.AsOperator(org), api.NewUser{Email: "ann@acme.example"})
 	apitest.Run(t, h, api.Do.InviteUser, apitest.AsOperator(org), api.NewUser{Email: "guest@elsewhere.example"})
-	h.Ledger.MustApply(directory.OrganizationID(org), &command.PutConnection{ // whose provider is for another domain
+	h.Ledger.MustApply(directory.OrganizationID(org), &command.PutConnection{ // a connection for a different domain
 		ID: "connection", Issuer: "https://idp.example", ClientID: "x", Enabled: true, Domains: []string{"other.example"},
 		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
 	})

@@ -5,13 +5,14 @@ import (
 	"domicile/internal/api"
 )
 
-// CanRead reports whether the caller may have an attribute that is not withheld: a key only if it is on its list.
+// CanRead reports whether the caller may read an attribute, assuming that it is not withheld. An API key may read only
+// the attributes on its list.
 func CanRead(call api.Call, name string) bool {
 	return len(call.Rights) == 0 || directory.ListsAttribute(call.Attributes, name)
 }
 
-// CheckList checks a new list of attributes that the caller gives an application, key or webhook. A key cannot pass on attributes that it
-// does not get itself. Errors: KindInvalid, KindTooLarge, KindForbidden.
+// CheckList validates the list of attributes that the caller grants to an application, API key or webhook. before is
+// the previous list. It returns KindForbidden if an API key adds an attribute that it cannot read itself.
 func CheckList(call api.Call, list, before []string) error {
 	if err := directory.ValidateAttributes("attributes", list); err != nil {
 		return err

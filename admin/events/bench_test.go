@@ -13,7 +13,7 @@ import (
 	"domicile/internal/api"
 )
 
-// BenchmarkAttributes reads and encodes a snapshot of 1,000 people, with lists of several lengths.
+// BenchmarkAttributes reads and encodes a snapshot of 1,000 users, with attribute lists of different lengths.
 func BenchmarkAttributes(b *testing.B) {
 	const people = 1000
 	l := admintest.NewLedger(b)

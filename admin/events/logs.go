@@ -12,7 +12,8 @@ import (
 	"domicile/internal/collections"
 )
 
-// Log rows are merged into a feed when it is read. Their positions come after all events of the same seq.
+// Log rows are merged into the feed when it is read. These offsets are added to their ordinals, so that they sort after
+// all events with the same seq.
 const (
 	offsetRegion  = 1 << 29
 	offsetAudit   = 1 << 30
@@ -20,21 +21,21 @@ const (
 	offsetRefusal = 3 << 30
 )
 
-// Types of events that are rows of a log.
+// Event types for log rows.
 const (
 	typeAudit   = "audit."
 	typeSignIn  = "sign-in.succeeded"
 	typeRefusal = "sign-in.refused"
 )
 
-// merger collects the first events after a position, in order, from any number of logs.
+// merger merges any number of sorted event sequences. It keeps only the first size events that come after a position.
 type merger struct {
 	after  directory.EventPosition
 	size   int
 	events []PositionedEvent
 }
 
-// add adds from one log, which is in order.
+// add merges in one sequence of events, which must be sorted by position.
 func (m *merger) add(log iter.Seq[PositionedEvent]) {
 	for row := range log {
 		i := sort.Search(len(m.events), func(i int) bool { return row.Position.Before(m.events[i].Position) })
@@ -47,14 +48,14 @@ func (m *merger) add(log iter.Seq[PositionedEvent]) {
 	}
 }
 
-// addLogs adds from an organization's logs, from a seq on.
+// addLogs merges in an organization's audit, sign-in and refusal logs, starting at seq.
 func (m *merger) addLogs(o *state.Organization, seq uint64) {
 	m.add(collections.MapSeq(o.AuditFrom(seq), func(row *directory.AuditRow) PositionedEvent { return auditEvent(o.Record(), offsetAudit, row) }))
 	m.add(collections.MapSeq(o.SignInsFrom(seq), func(row *directory.SignIn) PositionedEvent { return signInEvent(o, row) }))
 	m.add(collections.MapSeq(o.RefusalsFrom(seq), func(row *directory.SignIn) PositionedEvent { return signInEvent(o, row) }))
 }
 
-// addAllLogs adds from the region's own log, and from those of all organizations.
+// addAllLogs merges in the region's audit log and the logs of all organizations.
 func (m *merger) addAllLogs(view *state.View) {
 	m.add(collections.MapSeq(view.RegionAuditFrom(m.after.Seq), func(row *directory.AuditRow) PositionedEvent {
 		return auditEvent(new(directory.Organization), offsetRegion, row)
@@ -64,8 +65,8 @@ func (m *merger) addAllLogs(view *state.View) {
 	}
 }
 
-// clampToArrival returns seq, or the seq of the organization's last arrival by a move if that is higher. Rows from before the arrival have
-// positions of another cluster.
+// clampToArrival returns seq, or the seq at which the organization last moved to this cluster if that is higher. Rows
+// from before the move have positions that belong to another cluster.
 func clampToArrival(view *state.View, o *state.Organization, seq uint64) uint64 {
 	if view.Tombstone(o.Record().ID).Arrived == 0 {
 		return seq
@@ -100,13 +101,13 @@ func newPositionedEvent(org *directory.Organization, pos directory.EventPosition
 	return PositionedEvent{Event: event, Position: pos}
 }
 
-// isLogPosition reports whether a position belongs to a row that is still in an organization's log. Without an organization, any past position is
-// accepted, because a log is deleted with its organization.
+// isLogPosition reports whether pos belongs to a row that is still in one of the organization's logs. If o is nil, any
+// past log position is accepted, because logs are deleted along with their organization.
 func isLogPosition(view *state.View, o *state.Organization, pos directory.EventPosition) bool {
 	if pos.Ordinal < offsetRegion || o == nil {
 		return pos.Ordinal >= offsetRegion && pos.Seq <= view.Seq()
 	}
-	if view.Tombstone(o.Record().ID).Deleted != 0 { // The log was restored with the organization, but the events after the row are lost.
+	if view.Tombstone(o.Record().ID).Deleted != 0 { // If the organization was restored after this row, its log is back but the events after the row are lost.
 		for row := range o.AuditFrom(pos.Seq + 1) {
 			if row.Event == "organization.restored" {
 				return false

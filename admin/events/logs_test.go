@@ -13,7 +13,8 @@ import (
 	"domicile/internal/api"
 )
 
-// The rows of an organization's logs stand among its events for those who want them and may read them, each once, in pages of any size.
+// Log rows are merged into an organization's events only if the caller requests them and has the permission. Each row
+// appears once, whatever the page size.
 func TestList_includesLogRowsOnRequest(t *testing.T) {
 	l := admintest.NewLedger(t)
 	l.MustApply(acme, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: acme, Name: "Acme"}})
@@ -52,7 +53,7 @@ func TestList_includesLogRowsOnRequest(t *testing.T) {
 	}
 }
 
-// The region's feed has each row of every log once and in order, whatever the size of its pages.
+// The region's feed contains each row of every log once and in order, whatever the page size.
 func TestLogs_regionFeedIncludesAllOrganizations(t *testing.T) {
 	l := admintest.NewLedger(t)
 	for _, id := range []string{"beta", "acme"} {
@@ -79,7 +80,8 @@ func TestLogs_regionFeedIncludesAllOrganizations(t *testing.T) {
 	}
 }
 
-// The rows that an organization brings from another cluster have positions of that cluster, also once its next move is requested.
+// Log rows from before an organization moved here have positions from the previous cluster. They must be omitted, even
+// after another move has been requested.
 func TestLogs_omitsRowsFromPreviousCluster(t *testing.T) {
 	from, l := admintest.NewLedger(t), admintest.NewLedger(t)
 	from.MustApply(acme, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: acme}})

@@ -8,19 +8,21 @@ import (
 	"domicile/fsm/state"
 )
 
-// notifier wakes waiting readers when the ledger advances. One goroutine watches for all of them, and only while a reader waits.
+// notifier wakes waiting readers when the ledger advances. A single goroutine watches the ledger for all readers, and
+// runs only while at least one is waiting.
 type notifier struct {
 	viewer state.Viewer
 
 	mu       sync.Mutex
 	waiting  int
 	seq      uint64
-	advanced chan struct{} // closed and replaced when seq rises
+	advanced chan struct{} // closed and replaced when seq increases
 	watching bool
 	stopped  chan struct{} // closed when the service stops
 }
 
-// wait returns true once there is something after seq, and false when the time is over or the caller has gone.
+// wait blocks until the ledger has advanced past seq and then returns true. It returns false if the timeout expires,
+// ctx is canceled or the service stops.
 func (n *notifier) wait(ctx context.Context, seq uint64, timeout time.Duration) bool {
 	if timeout <= 0 {
 		return false
@@ -58,7 +60,7 @@ func (n *notifier) wait(ctx context.Context, seq uint64, timeout time.Duration) 
 	return true
 }
 
-// batchDelay batches changes in quick succession, so that many waiting readers do not wake for each command.
+// batchDelay groups changes that occur in quick succession, so that waiting readers are not woken for every command.
 const batchDelay = 20 * time.Millisecond
 
 func (n *notifier) watch(seq uint64) {

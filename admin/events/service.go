@@ -20,20 +20,20 @@ import (
 	"domicile/internal/collections"
 )
 
-// Service is safe for concurrent use. Its errors are *directory.Error.
+// Service reads the event feed. It is safe for concurrent use. Its errors are of type *directory.Error.
 type Service struct {
 	viewer   state.Viewer
 	notifier notifier
 	stop     func()
 }
 
-// New makes a Service.
+// New returns a Service that reads from viewer.
 func New(viewer state.Viewer) *Service {
 	stopped := make(chan struct{})
 	return &Service{viewer: viewer, notifier: notifier{viewer: viewer, stopped: stopped}, stop: sync.OnceFunc(func() { close(stopped) })}
 }
 
-// Operations lists the API operations that the service runs, for each organization and for the region.
+// Operations returns the API operations that the service implements, both for organizations and for the region.
 func (s *Service) Operations() (all []api.Handler) {
 	for _, do := range []api.EventOperations{api.Do.EventOperations, api.Do.Region.EventOperations} {
 		all = append(all, api.Bind(do.ListEvents, s.List), api.Bind(do.GetSnapshot, s.getSnapshot), api.Bind(do.GetEventSource, s.getSource))
@@ -41,7 +41,7 @@ func (s *Service) Operations() (all []api.Handler) {
 	return all
 }
 
-// Stop ends all waits, so that long polls do not keep a node from stopping.
+// Stop wakes all waiting readers, so that long polls do not delay the node's shutdown.
 func (s *Service) Stop() { s.stop() }
 
 // Stopped reports whether Stop was called.
@@ -56,7 +56,7 @@ func (s *Service) Stopped() bool {
 
 const defaultSize = 200
 
-// PositionedEvent is an event with its position in the feed.
+// PositionedEvent is an event together with its position in the feed.
 type PositionedEvent struct {
 	api.Event
 	Position directory.EventPosition
@@ -66,13 +66,13 @@ type PositionedEvent struct {
 // Page holds the events after a position in the feed.
 type Page struct {
 	Events []PositionedEvent
-	Next   directory.EventPosition // from where to go on
-	More   bool                    // there are further events already
-	View   *state.View             // that was read
+	Next   directory.EventPosition // position at which the next page starts
+	More   bool                    // more events are available now
+	View   *state.View             // view that the events were read from
 }
 
-// List returns the events after a given one, of an organization or of the whole region. Errors: KindInvalid; KindGone if some of them have
-// expired, and the caller must read a snapshot.
+// List returns the events after a cursor, for one organization or the whole region. It returns KindGone if some of
+// those events have expired, in which case the caller must read a snapshot.
 func (s *Service) List(ctx context.Context, call api.Call, in api.EventQuery) (api.Events, error) {
 	after, err := s.ResolveCursor(ctx, call, in.After)
 	if in.Last > 0 {
@@ -90,13 +90,13 @@ func (s *Service) List(ctx context.Context, call api.Call, in api.EventQuery) (a
 
 const logsPermission = "logs:read"
 
-// Words in place of an event's id.
+// Keywords that can be used instead of an event ID.
 const (
 	cursorLatest = "latest" // the newest event
-	cursorOldest = "oldest" // the position before the oldest event that is kept
+	cursorOldest = "oldest" // the position before the oldest retained event
 )
 
-// ResolveCursor returns the position that an id stands for. Errors: KindInvalid.
+// ResolveCursor returns the position for an event ID or for the keyword "latest" or "oldest".
 func (s *Service) ResolveCursor(ctx context.Context, call api.Call, id string) (directory.EventPosition, error) {
 	switch id {
 	case cursorLatest:
@@ -120,14 +120,14 @@ func (s *Service) positionBeforeLast(ctx context.Context, call api.Call, n int) 
 	return feed.EventsBefore(n), nil
 }
 
-// ReadOptions selects events.
+// ReadOptions controls which events are read and how long to wait for them.
 type ReadOptions struct {
-	Size int           // at most so many
-	Logs bool          // also rows of the logs
-	Wait time.Duration // for an event, if there is none
+	Size int           // maximum number of events
+	Logs bool          // include log rows
+	Wait time.Duration // how long to wait if there are no events yet
 }
 
-// ReadAfter returns the events after a position. Errors: see List.
+// ReadAfter returns a page of the events after a position. It returns the same errors as List.
 func (s *Service) ReadAfter(ctx context.Context, call api.Call, after directory.EventPosition, opts ReadOptions) (Page, error) {
 	deadline := time.Now().Add(opts.Wait)
 	for freshness := state.Confirmed(); ; freshness = state.Local() {
@@ -149,8 +149,8 @@ func (s *Service) getSnapshot(_ context.Context, call api.Call, _ api.None) (api
 	}}, nil
 }
 
-// Snapshot yields an organization, or the whole region, as the events that would create it. The last event has the type snapshot.end, and its
-// id is the position from which to read the feed.
+// Snapshot calls emit with the events that would recreate the current state of an organization or the whole region. The
+// last event has the type snapshot.end, and its ID is the position from which to continue reading the feed.
 func (s *Service) Snapshot(ctx context.Context, call api.Call, emit func(api.Event) error) error {
 	view, err := s.viewer.View(ctx, state.Confirmed())
 	if err != nil {
@@ -176,7 +176,7 @@ func (s *Service) Snapshot(ctx context.Context, call api.Call, emit func(api.Eve
 	return emit(api.Event{Type: "snapshot.end", ID: Cursor(rows.EventsBefore(0)), Time: view.At().UTC(), Organization: call.Organization})
 }
 
-// ParseCursor reads the id of an event, also one of EarlyID; "" is the beginning. Errors: KindInvalid.
+// ParseCursor parses an event ID, including one created by EarlyID. The empty string is the start of the feed.
 func ParseCursor(text string) (directory.EventPosition, error) {
 	if text == "" {
 		return directory.EventPosition{}, nil
@@ -191,20 +191,21 @@ func ParseCursor(text string) (directory.EventPosition, error) {
 	return directory.EventPosition{}, directory.Errorf(directory.KindInvalid, "after", "after must be the id of an event, or the next of an earlier answer")
 }
 
-// Cursor writes the id of an event.
+// Cursor formats a position as an event ID.
 func Cursor(p directory.EventPosition) string {
 	return directory.FormatPair(p.Seq, p.Ordinal) + "." + strconv.FormatInt(int64(p.At), 36)
 }
 
-// EarlyID returns the id of an event's early copy, for a receiver that has all events up to a position. With the event's own id, the receiver
-// would later drop the event as a duplicate. The id stands for that position, so a reader that continues from it misses nothing.
+// EarlyID returns the ID for a copy of an event that is delivered ahead of its turn, to a receiver that has all events
+// up to upTo. The copy needs its own ID, or the receiver would later drop the real event as a duplicate. The ID parses
+// as upTo, so a reader that continues from it misses nothing.
 func EarlyID(upTo, event directory.EventPosition) string {
 	return Cursor(upTo) + earlySeparator + Cursor(event)
 }
 
 const earlySeparator = "~"
 
-// eventFeed are the feed of an organization or of the region.
+// eventFeed is the feed of an organization or of the region.
 type eventFeed interface {
 	Events(after directory.EventPosition) iter.Seq[*directory.EventRow]
 	HasEvent(at directory.EventPosition) bool
@@ -212,7 +213,7 @@ type eventFeed interface {
 	EventsDroppedUpTo() directory.EventPosition
 }
 
-// findFeed finds the feed that a caller asks for.
+// findFeed returns the feed of the organization that the call names, or the region's feed if it names none.
 func findFeed(view *state.View, call api.Call) (eventFeed, error) {
 	if call.Organization == "" {
 		return view, nil
@@ -250,7 +251,7 @@ func readPage(view *state.View, call api.Call, after directory.EventPosition, op
 	return page, nil
 }
 
-// Wait waits until the ledger has passed a seq, or until the timeout.
+// Wait blocks until the ledger has advanced past seq or the timeout expires.
 func (s *Service) Wait(ctx context.Context, seq uint64, timeout time.Duration) {
 	s.notifier.wait(ctx, seq, timeout)
 }

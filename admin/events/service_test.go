@@ -24,7 +24,8 @@ func createUser(l *fsmtest.Ledger, name string) {
 	}})
 }
 
-// After a restoration, an event that the region does not know any more leads to a snapshot, however far the region has come since.
+// After a restore, the cursor of a lost event is rejected so that the reader takes a snapshot, no matter how far the
+// ledger has advanced since.
 func TestList_rejectsCursorLostInRestore(t *testing.T) {
 	l := admintest.NewLedger(t)
 	l.MustApply(acme, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: acme, Name: "Acme"}})
@@ -41,7 +42,7 @@ func TestList_rejectsCursorLostInRestore(t *testing.T) {
 	if err := l.FSM.Restore(io.NopCloser(&backup)); err != nil {
 		t.Fatal(err)
 	}
-	time.Sleep(time.Millisecond) // the two histories differ by their times
+	time.Sleep(time.Millisecond) // ensure that the two histories have different timestamps
 	for i := range 3 {
 		createUser(l, fmt.Sprint("alan", i))
 		if _, err := s.List(t.Context(), call, api.EventQuery{After: received.Next}); directory.KindOf(err) != directory.KindGone {
@@ -53,11 +54,11 @@ func TestList_rejectsCursorLostInRestore(t *testing.T) {
 	}
 }
 
-// A reader of the region's feed learns that an organization was deleted, and misses no other events.
+// A reader of the region's feed learns that an organization was deleted, and does not miss any other events.
 func TestList_reportsDeletedOrganization(t *testing.T) {
 	l := admintest.NewLedger(t)
 	s := events.New(l)
-	var eventIDs []string // the ids of all events until then
+	var eventIDs []string // IDs of all events before the deletion
 	for _, id := range []directory.OrganizationID{"other", acme} {
 		l.MustApply(id, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: string(id), Name: "Name"}})
 	}
@@ -107,7 +108,7 @@ func TestList_readerWhoMissedAnExpiredDeletionMustReadASnapshot(t *testing.T) {
 	}
 }
 
-// A feed over its bound forgets its oldest events, and says so to those who have not read them.
+// A feed that exceeds its size limit drops its oldest events. Readers that have not seen those events get KindGone.
 func TestList_dropsOldestEventsOverLimit(t *testing.T) {
 	l := admintest.NewLedger(t)
 	l.MustApply("", &command.PutSettings{SettingsFields: command.SettingsFields{EventMegabytes: 1}})

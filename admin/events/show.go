@@ -9,12 +9,13 @@ import (
 	"domicile/internal/api"
 )
 
-// sourceNames names who owns a user.
+// sourceNames maps the source of a user to its name in the API.
 var sourceNames = [...]string{
 	directory.SourceSCIM: "scim", directory.SourceInvited: "invited", directory.SourceRoot: "root", directory.SourceJIT: "jit",
 }
 
-// expandRows expands rows into events, one for each person in a row, starting after a position. People have the listed attributes.
+// expandRows converts rows to events, starting after a position. A row that lists several users yields one event for
+// each. Users include only the given attributes.
 func expandRows(view *state.View, attributes []string, rows iter.Seq[*directory.EventRow], after directory.EventPosition) iter.Seq[PositionedEvent] {
 	return func(yield func(PositionedEvent) bool) {
 		for row := range rows {
@@ -23,7 +24,7 @@ func expandRows(view *state.View, attributes []string, rows iter.Seq[*directory.
 				first = after.Ordinal - row.Ordinal + 1
 			}
 			o, _ := view.Organization(row.Organization)
-			for i := first; i < uint32(row.EventCount()); i++ { //nolint:gosec // as many as EventPosition counts
+			for i := first; i < uint32(row.EventCount()); i++ { // the count fits in the ordinal of an EventPosition
 				event := PositionedEvent{Event: toAPIEvent(o, row, attributes), Position: row.PositionOf(int(i)), Kind: row.Kind}
 				event.ID = Cursor(event.Position)
 				if len(row.People) > 0 && o != nil {
@@ -38,7 +39,7 @@ func expandRows(view *state.View, attributes []string, rows iter.Seq[*directory.
 	}
 }
 
-// toAPIEvent returns what all events of a row have in common.
+// toAPIEvent returns an event with the fields that all events of a row have in common.
 func toAPIEvent(o *state.Organization, row *directory.EventRow, attributes []string) api.Event {
 	event := api.Event{Type: row.Kind.String(), Time: row.At.UTC(), Organization: string(row.Organization)}
 	if row.Actor != "" {

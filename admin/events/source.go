@@ -10,8 +10,10 @@ import (
 	"domicile/internal/api"
 )
 
-// getSource also answers for a deleted organization: with a 404, a client could not tell whether to delete its copy or whether its key is
-// for another organization. Errors: KindUnavailable, also while some nodes would omit fields of this release from events.
+// getSource identifies the region, cluster and organization that a feed comes from. It also succeeds for a deleted
+// organization, because with a 404 a client could not tell whether to delete its copy or whether its API key is for
+// another organization. It returns KindUnavailable during an upgrade, while older nodes would still omit fields from
+// events.
 func (s *Service) getSource(ctx context.Context, call api.Call, _ api.None) (api.EventSource, error) {
 	view, err := s.viewer.View(ctx, state.Confirmed())
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 	"domicile/internal/api"
 )
 
-// A copy that began during the upgrade would lack what the older nodes leave out of events.
+// A client that started copying the feed during an upgrade would miss the fields that older nodes omit from events.
 func TestGetSource_isUnavailableDuringUpgrade(t *testing.T) {
 	l := fsmtest.New(t, state.Identity{Region: "us", Cluster: "one"}, command.SeventhLevel)
 	if _, err := New(l).getSource(t.Context(), api.Call{}, api.None{}); directory.KindOf(err) != directory.KindUnavailable {

@@ -10,11 +10,12 @@ import (
 
 const trustHint = "if the source never verifies addresses and you trust them, import with --trust-emails"
 
-// findByAddress returns the existing user with the address of a row whose ids match nobody, or nil.
+// findByAddress returns the existing user with the row's user name or email address, or nil. It is used for rows whose
+// IDs match no user.
 func (p *Part) findByAddress(a *personRow) (*directory.User, error) {
 	o := p.currentOrg()
 	if user, ok := o.UserByName(a.UserNameKey); ok {
-		// A user name that is not an address identifies a person only to the identity provider.
+		// A user name that is not an email address identifies a user only within the identity provider.
 		provisioned := a.SCIMID != "" && (user.Source == directory.SourceSCIM || user.Email() == "")
 		if !provisioned && directory.EmailDomain(a.UserNameKey) == "" && !slices.Contains(user.Emails, a.email()) {
 			return nil, rejectf("somebody here has this user name, and a name does not identify a person: if they are the same, give them the row's id as reference id")
@@ -24,7 +25,7 @@ func (p *Part) findByAddress(a *personRow) (*directory.User, error) {
 	if len(a.Emails) == 0 {
 		return nil, nil
 	}
-	// An identity provider may have several users with one address.
+	// An identity provider may have several users with the same email address.
 	users := slices.DeleteFunc(slices.Collect(o.UsersByEmail(a.email())), func(u *directory.User) bool {
 		return a.SCIMID != "" && (u.Source == directory.SourceSCIM || u.Source == directory.SourceRoot) || u.Email() != a.email()
 	})
@@ -39,7 +40,7 @@ func (p *Part) findByAddress(a *personRow) (*directory.User, error) {
 	return nil, nil
 }
 
-// checkEmailMatch refuses a match by an address that is unverified on either side.
+// checkEmailMatch rejects a match by email address if the address of the row or of the user is unverified.
 func (p *Part) checkEmailMatch(user *directory.User, a *personRow) error {
 	switch {
 	case user.EmailUnverified && p.isRepeatedRow(user, a):
@@ -52,8 +53,8 @@ func (p *Part) checkEmailMatch(user *directory.User, a *personRow) error {
 	return nil
 }
 
-// isRepeatedRow recognizes a row without ids in a second run. It must bring exactly the accounts that the user has, so that the match lets
-// nobody else in.
+// isRepeatedRow reports whether the user was created from this row, which has no IDs, by an earlier import. The row
+// must list exactly the accounts that are linked to the user, so that the match cannot give another account access.
 func (p *Part) isRepeatedRow(user *directory.User, a *personRow) bool {
 	o := p.currentOrg()
 	return a.EmailUnverified != nil && a.ID+a.ReferenceID+a.SCIMID+o.ReferenceID(directory.ReferenceUser, string(user.ID)) == "" &&
@@ -61,8 +62,9 @@ func (p *Part) isRepeatedRow(user *directory.User, a *personRow) bool {
 		!slices.ContainsFunc(a.Accounts, func(account api.ImportAccount) bool { return !p.isLinked(user, account) })
 }
 
-// checkNotDeprovisioned refuses a new, active person with the name or address of a user whom the identity provider deleted or deactivated. The
-// row's ids prove nothing: the file may be older than the provider's ids.
+// checkNotDeprovisioned rejects a new, active user who has the name or email address of a user that the identity
+// provider deleted or deactivated. Different IDs do not prove that the users differ, because the file may predate the
+// provider's current IDs.
 func (p *Part) checkNotDeprovisioned(a *personRow) error {
 	o := p.currentOrg()
 	for _, name := range []string{a.UserNameKey, a.email()} {
@@ -77,7 +79,8 @@ func (p *Part) checkNotDeprovisioned(a *personRow) error {
 			users = append(users, user)
 		}
 		for _, user := range users {
-			// The files themselves may have an inactive user and an active one with the same address.
+			// Ignore unmodified imported users, because the files may contain an inactive and an active user with the
+			// same address.
 			_, imported := o.Imported(user.ID)
 			if user.Source == directory.SourceSCIM && !user.Active && (!imported || user.Modified != user.Created) {
 				return rejectf("the identity provider deactivated %s, who has this address: activate them there", user.UserName)

@@ -12,16 +12,17 @@ import (
 	"domicile/internal/api"
 )
 
-// Draft is a ledger for one request: a copy of a view, and the steps that were taken on it. All of them are in one organization.
+// Draft stands in for the ledger during one request. It applies steps to a copy of a view and records them for Commit.
+// All steps must belong to the same organization.
 type Draft struct {
 	try          ledger.Try
-	baseSeq      uint64 // the seq of the view that it began with
+	baseSeq      uint64 // seq of the initial view
 	view         *state.View
 	organization directory.OrganizationID
 	steps        []command.Payload
 }
 
-// NewDraft begins with a view.
+// NewDraft returns an empty draft based on view.
 func NewDraft(view *state.View, try ledger.Try) *Draft {
 	return &Draft{try: try, baseSeq: view.Seq(), view: view}
 }
@@ -43,7 +44,8 @@ func (d *Draft) apply(org directory.OrganizationID, step command.Payload) (comma
 	return result, result.Err()
 }
 
-// clearDraftVersion drops an expected version that an earlier step of the draft produced: the real ledger will assign another one.
+// clearDraftVersion clears the step's expected version if an earlier step of the draft produced that version, because
+// the real ledger will assign a different one.
 func (d *Draft) clearDraftVersion(step command.Payload) {
 	var expected *uint64
 	switch step := step.(type) {
@@ -57,8 +59,8 @@ func (d *Draft) clearDraftVersion(step command.Payload) {
 	}
 }
 
-// ApplyRow runs a function that takes the steps of one row, and returns the outcome. A refusal rolls all of them back; any other error is
-// returned.
+// ApplyRow calls apply, which applies the steps of one row, and returns the row's outcome. If the row is rejected, all
+// of its steps are rolled back and the outcome contains the reason. Any other error is returned.
 func (d *Draft) ApplyRow(apply func(*api.ImportOutcome) error) (api.ImportOutcome, error) {
 	before := *d
 	var row api.ImportOutcome
@@ -77,8 +79,9 @@ func (d *Draft) ApplyRow(apply func(*api.ImportOutcome) error) (api.ImportOutcom
 	return row, err
 }
 
-// Commit proposes the steps, as many in one command as fit an entry of the log. Errors: KindStale where the ledger refuses one, because
-// something has changed since the view; the steps before it stay.
+// Commit proposes the recorded steps, batching as many into each command as fit in a log entry. It returns a KindStale
+// error if the ledger rejects a step because the data has changed since the draft was created. Earlier steps remain
+// applied.
 func (d *Draft) Commit(ctx context.Context, target ledger.Ledger, actor string) error {
 	for remaining := d.steps; len(remaining) > 0; {
 		steps := remaining[:batchSize(remaining)]
@@ -94,7 +97,7 @@ func (d *Draft) Commit(ctx context.Context, target ledger.Ledger, actor string) 
 	return nil
 }
 
-// batchSize counts the first steps that go into one command.
+// batchSize returns the number of leading steps that can be sent in one command.
 func batchSize(steps []command.Payload) int {
 	size := 0
 	for i, step := range steps {
@@ -106,7 +109,7 @@ func batchSize(steps []command.Payload) int {
 	return len(steps)
 }
 
-// needsOwnCommand reports whether a step gets its own row in the audit log.
+// needsOwnCommand reports whether a step must be proposed separately, so that it gets its own audit log entry.
 func needsOwnCommand(step command.Payload) bool {
 	switch step := step.(type) {
 	case *command.CreateOrganization, *command.UpdateOrganization, *command.PutConnection, *command.CreateToken, *command.PutSCIMPath:

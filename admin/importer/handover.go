@@ -11,13 +11,14 @@ import (
 	"domicile/fsm/directory"
 )
 
-// needsHandover reports whether a row hands a user over to the identity provider. It does not if an owner has taken the user from the
-// provider since an earlier run.
+// needsHandover reports whether the row transfers management of the user to the identity provider. It returns false if
+// an earlier import already did so and an owner has since detached the user from the provider.
 func (p *Part) needsHandover(user *directory.User, a *personRow) bool {
 	return a.SCIMID != "" && user.Source != directory.SourceSCIM && p.currentOrg().SCIMID(user.ID) != a.SCIMID
 }
 
-// handOver hands a user over to the identity provider, with the id that the provider knows.
+// handOver transfers management of a user to the identity provider and records the SCIM ID by which the provider knows
+// the user.
 func (p *Part) handOver(user *directory.User, a *personRow) (*directory.User, error) {
 	switch {
 	case !p.needsHandover(user, a):
@@ -39,8 +40,9 @@ func (p *Part) handOver(user *directory.User, a *personRow) (*directory.User, er
 	return user, p.setSCIMID(user.ID, a.SCIMID)
 }
 
-// fieldsAfterHandover returns the fields of a user after a handover. Name, address and state stay, except for a user with an unverified address,
-// whose name and address may be a stranger's.
+// fieldsAfterHandover returns the fields that the user has after a handover. The user's name, email address and active
+// state are preserved. The exception is a user with an unverified address, whose name and address may belong to a
+// stranger.
 func (p *Part) fieldsAfterHandover(user *directory.User, a *personRow) (command.UserFields, error) {
 	if user.EmailUnverified {
 		return a.UserFields.WithActive(a.Active && user.Active), nil
@@ -50,7 +52,8 @@ func (p *Part) fieldsAfterHandover(user *directory.User, a *personRow) (command.
 		return command.UserFields{}, err
 	}
 	hasName := merged["name"] != nil || merged["displayName"] != nil && user.PersonalName() != ""
-	// The provider looks users up by its own user name, but sign-in matches by it too: it must not bring another address in.
+	// The identity provider looks users up by its own user name. Sign-in also matches on the user name, so a rename
+	// must not introduce a different email address.
 	canRename := a.email() != "" && a.email() == user.Email() || user.Email() == ""
 	maps.DeleteFunc(row, func(attribute string, _ json.RawMessage) bool {
 		switch attribute {
@@ -74,8 +77,8 @@ func (p *Part) fieldsAfterHandover(user *directory.User, a *personRow) (command.
 			schemas = append(schemas, attribute)
 		}
 	}
-	merged["schemas"], _ = json.Marshal(schemas)    // Strings always marshal,
-	merged["active"], _ = json.Marshal(user.Active) // and so do booleans.
+	merged["schemas"], _ = json.Marshal(schemas)    // cannot fail for strings
+	merged["active"], _ = json.Marshal(user.Active) // cannot fail for a boolean
 	resource, err := json.Marshal(merged)
 	if err != nil {
 		return command.UserFields{}, err
@@ -84,7 +87,7 @@ func (p *Part) fieldsAfterHandover(user *directory.User, a *personRow) (command.
 	return fields, err
 }
 
-// replaceUser applies a change to a user, and returns the new record.
+// replaceUser applies a change to a user and returns the updated record.
 func (p *Part) replaceUser(user *directory.User, change *command.ReplaceUser) (*directory.User, error) {
 	change.ID, change.ExpectVersion = user.ID, user.Version
 	err := p.apply(change)

@@ -6,7 +6,8 @@ import (
 	"domicile/internal/api"
 )
 
-// FindOrganization returns the existing organization that a request identifies, or nil, and the field that matched.
+// FindOrganization returns the existing organization that the request identifies and the name of the field that
+// matched. It returns nil if no organization matches.
 func FindOrganization(view *state.View, in *api.ImportOrganization) (found *directory.Organization, by string, err error) {
 	if o, ok := view.OrganizationByReferenceID(in.ReferenceID); ok && in.ReferenceID != "" {
 		found = o.Record()
@@ -28,8 +29,8 @@ func FindOrganization(view *state.View, in *api.ImportOrganization) (found *dire
 	}
 }
 
-// checkNotMoved returns an error if a request identifies an organization that has moved away. Creating it again would bring its people back
-// to this region, including those who were erased, and would hide its new address.
+// checkNotMoved returns an error if the request identifies an organization that has moved to another cluster. Creating
+// the organization again would bring its users back to this region, including erased ones, and would hide its new URL.
 func checkNotMoved(view *state.View, in *api.ImportOrganization) error {
 	names := []string{directory.Fold(in.KnownAs)}
 	if in.New != nil {
@@ -47,8 +48,8 @@ func checkNotMoved(view *state.View, in *api.ImportOrganization) error {
 	return rejectf("organization %s has moved to %s, cluster %s: import it there", move.Slug, move.Other.Region.URL, move.Other.ID)
 }
 
-// matchingOrganizations lists the organizations that in.KnownAs matches. Those with a reference id are included only if referenced is set. A name
-// counts only if nothing else matches.
+// matchingOrganizations returns the organizations that match in.KnownAs. Organizations that have a reference ID are
+// included only if includeReferenced is true. Matches by name are returned only if there are no other matches.
 func matchingOrganizations(view *state.View, in *api.ImportOrganization, includeReferenced bool) []*directory.Organization {
 	var exact, named []*directory.Organization
 	for o := range view.Organizations() {
@@ -66,7 +67,7 @@ func matchingOrganizations(view *state.View, in *api.ImportOrganization, include
 	return named
 }
 
-// matchingField returns the field of an organization that in.KnownAs matches, or "".
+// matchingField returns the name of the organization's field that in.KnownAs matches, or "".
 func matchingField(org *directory.Organization, in *api.ImportOrganization) string {
 	switch key := directory.Fold(in.KnownAs); {
 	case key == "":

@@ -12,13 +12,14 @@ import (
 	"domicile/internal/api"
 )
 
-// Resources reads SCIM resources by an organization's schemas. leftOut names the attributes that none of these has.
+// Resources parses SCIM resources according to an organization's schemas. The ignored result lists the attributes that
+// no schema defines.
 type Resources interface {
 	ReadUser(o *state.Organization, resource []byte) (fields command.UserFields, ignored []string, err error)
 	ReadGroup(o *state.Organization, resource []byte) (fields command.GroupFields, ignored []string, err error)
 }
 
-// Part imports the teams and people of one request into a draft.
+// Part imports the teams and users of one request into a draft.
 type Part struct {
 	Draft        *Draft
 	Organization directory.OrganizationID
@@ -26,14 +27,14 @@ type Part struct {
 	NewID        func() string
 
 	dryRun       bool
-	provisioning bool            // the identity provider already provisions here, so files may be out of date
-	teams        []team          // by their position in the request
-	deleted      map[string]bool // the names and addresses of deleted users
+	provisioning bool            // the identity provider has started provisioning, so the files may be out of date
+	teams        []team          // indexed by position in the request
+	deleted      map[string]bool // user names and email addresses of deleted users
 
-	deprovisioned map[string]bool // the same, of users whom the identity provider managed
+	deprovisioned map[string]bool // subset of deleted: users that the identity provider managed
 }
 
-// Import imports the rows of a request, and fills in their outcomes.
+// Import imports the rows of a request and stores their outcomes in out.
 func (p *Part) Import(ctx context.Context, in *api.ImportPart, out *api.ImportOutcomes) (err error) {
 	p.dryRun, p.teams, p.deleted = in.DryRun, make([]team, len(in.Teams)), make(map[string]bool)
 	for token := range p.currentOrg().Tokens() {
@@ -68,7 +69,7 @@ func (p *Part) Import(ctx context.Context, in *api.ImportPart, out *api.ImportOu
 	return nil
 }
 
-// currentOrg is the organization after the steps so far.
+// currentOrg returns the organization with all of the draft's steps so far applied.
 func (p *Part) currentOrg() *state.Organization {
 	o, _ := p.Draft.view.Organization(p.Organization)
 	return o
@@ -79,14 +80,15 @@ func (p *Part) apply(step command.Payload) error {
 	return err
 }
 
-// applyOptional takes an optional step: if it is refused, the row is imported without it.
+// applyOptional applies a step that the row does not depend on. If the step is rejected, it adds a note and the row is
+// imported without the step.
 func (p *Part) applyOptional(step command.Payload, row *api.ImportOutcome, description string) {
 	if refusal, refused := errors.AsType[*directory.Error](p.apply(step)); refused {
 		addNote(row, "without %s: %s", description, refusal.Detail)
 	}
 }
 
-// setReferenceID gives a user or team its reference id, unless it has it.
+// setReferenceID sets the reference ID of a user or team. It returns an error if a different one is already set.
 func (p *Part) setReferenceID(kind directory.ReferenceKind, id, value string) error {
 	switch current := p.currentOrg().ReferenceID(kind, id); {
 	case value == "" || current == value:
@@ -97,7 +99,8 @@ func (p *Part) setReferenceID(kind directory.ReferenceKind, id, value string) er
 	return p.apply(&command.PutReferences{References: []directory.Reference{{Kind: kind, ID: id, Value: value}}, OnlyFirst: true})
 }
 
-// setSCIMID gives a user or group the id that the identity provider knows it by, unless it has it.
+// setSCIMID records the ID by which the identity provider knows a user or group. It returns an error if a different one
+// is already set.
 func (p *Part) setSCIMID(id directory.ResourceID, scimID string) error {
 	switch current := p.currentOrg().SCIMID(id); {
 	case current == scimID:

@@ -12,16 +12,16 @@ import (
 	"domicile/internal/seal"
 )
 
-// personRow is a person's row with what its resource says.
+// personRow is a person's row together with the fields parsed from its SCIM resource.
 type personRow struct {
 	*api.ImportPerson
-	command.UserFields // zero where the row has no resource
+	command.UserFields // zero if the row has no resource
 }
 
-// isUnverified reports whether the source marks the row's address as unverified.
+// isUnverified reports whether the source marks the row's email address as unverified.
 func (a *personRow) isUnverified() bool { return a.EmailUnverified != nil && *a.EmailUnverified }
 
-// verifiesEmailOf reports whether the source states that it has verified this user's address.
+// verifiesEmailOf reports whether the source states that it has verified the user's email address.
 func (a *personRow) verifiesEmailOf(user *directory.User) bool {
 	return a.EmailUnverified != nil && !*a.EmailUnverified && a.email() == user.Email() && a.UserName != ""
 }
@@ -68,7 +68,7 @@ func (p *Part) importPerson(in *api.ImportPerson, row *api.ImportOutcome) error 
 	return nil
 }
 
-// findUser returns the existing user for a row, by one of its ids, else by address; nil if there is none.
+// findUser returns the existing user for a row, or nil. It matches by the row's IDs first and then by email address.
 func (p *Part) findUser(a *personRow) (*directory.User, error) {
 	o := p.currentOrg()
 	provisioned, _ := o.BySCIMID(false, a.SCIMID)
@@ -81,7 +81,8 @@ func (p *Part) findUser(a *personRow) (*directory.User, error) {
 			return nil, rejectf("the person was deleted here")
 		}
 	}
-	// This precedes the match by address: a new holder of the address must not get the erased person's roles.
+	// Check this before matching by email address, so that a new owner of the address does not get the erased person's
+	// roles.
 	if p.Draft.view.IsErasedIdentity(p.Organization, a.ReferenceID, a.SCIMID, append([]string{a.UserNameKey}, a.Emails[:min(1, len(a.Emails))]...)...) {
 		return nil, rejectf("somebody with this id or address was deleted here, and erased; if this is another person, invite them, " +
 			"and give them the row's id as reference id")
@@ -96,7 +97,8 @@ func (p *Part) findUser(a *personRow) (*directory.User, error) {
 	return user, p.checkEmailMatch(user, a)
 }
 
-// checkSameUser refuses a row with one person's id and another one's name or address: it is unclear who should get its roles.
+// checkSameUser rejects a row that has one user's ID and another user's name or email address, because it is unclear
+// which user should get the row's roles.
 func (p *Part) checkSameUser(user *directory.User, a *personRow) error {
 	o := p.currentOrg()
 	other, taken := o.UserByName(a.UserNameKey)
@@ -112,7 +114,8 @@ func (p *Part) checkSameUser(user *directory.User, a *personRow) error {
 	return nil
 }
 
-// derivedID is the same for a row in each run, so that an erased person is not imported again. It is empty if the row has no id.
+// derivedID returns a user ID that is the same for the row in every import, so that an erased person is not imported
+// again. It returns "" if the row has no reference ID or SCIM ID.
 func (p *Part) derivedID(a *personRow) directory.ResourceID {
 	switch {
 	case a.ReferenceID != "":
@@ -125,7 +128,8 @@ func (p *Part) derivedID(a *personRow) directory.ResourceID {
 
 var uuidPattern = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
 
-// newUserID is the row's own id if that can serve as sub, which must be unique in the region.
+// newUserID returns the ID for a new user. It keeps the row's own ID if that can serve as the sub claim, which requires
+// a UUID that is unique in the region.
 func (p *Part) newUserID(a *personRow) directory.ResourceID {
 	rowID := directory.ResourceID(a.ID)
 	free := uuidPattern.MatchString(a.ID)
@@ -149,7 +153,7 @@ func (p *Part) createUser(a *personRow) (*directory.User, error) {
 		cmd.Source = directory.SourceSCIM
 	case o.Record().AccountKind(a.UserNameKey) != directory.AccountNone:
 		return nil, rejectf("this is the root user's address, or a break-glass address")
-	case a.ProviderOnly && len(a.Accounts) > 0, a.ProviderPending: // even if the connection is still missing
+	case a.ProviderOnly && len(a.Accounts) > 0, a.ProviderPending: // even if the connection does not exist yet
 		cmd.Source = directory.SourceJIT
 	case directory.EmailDomain(a.UserName) == "" || !slices.Equal(a.Emails, []string{a.UserNameKey}):
 		return nil, rejectf("the person could not sign in: their user name must be their one e-mail address")
@@ -159,7 +163,7 @@ func (p *Part) createUser(a *personRow) (*directory.User, error) {
 	return user, err
 }
 
-// noteDifferences reports differences between an existing person and their row that affect access.
+// noteDifferences adds a note for each difference between the user and the row that affects access.
 func noteDifferences(user *directory.User, a *personRow, row *api.ImportOutcome) {
 	if a.ID != "" && a.ID != string(user.ID) {
 		addNote(row, "applications get a new sub: the id is no UUID, another organization has it, or the person was here before")
@@ -193,7 +197,7 @@ func (p *Part) addToTeams(user *directory.User, memberships []api.ImportPlace, r
 		grant := command.Grant{User: user.ID, Team: target.id, Role: cmp.Or(directory.RoleID(membership.Role), directory.RoleMember)}
 		if target.group != "" && user.Source == directory.SourceSCIM {
 			p.addMember(target.group, user.ID, row)
-			if grant.Override = true; grant.Role == directory.RoleMember { // another role ends with the membership
+			if grant.Override = true; grant.Role == directory.RoleMember { // other roles are granted below and end with the group membership
 				continue
 			}
 		}
@@ -209,7 +213,7 @@ func (p *Part) grantRoles(user *directory.User, roles []string, row *api.ImportO
 	}
 }
 
-// grantRole makes a manual assignment, unless the person already has it or a higher role.
+// grantRole creates a manual role assignment, unless the user already has that role or a higher one.
 func (p *Part) grantRole(user *directory.User, grant command.Grant, row *api.ImportOutcome, description string) {
 	old, has := p.currentOrg().Grant(&directory.Grant{User: user.Number, Team: grant.Team, Override: grant.Override, Role: grant.Role})
 	if !has || old.Role.Rank() < grant.Role.Rank() {
@@ -217,7 +221,7 @@ func (p *Part) grantRole(user *directory.User, grant command.Grant, row *api.Imp
 	}
 }
 
-// maxSubject is that of OpenID Connect Core §2.
+// maxSubject is the maximum length of a subject identifier (OpenID Connect Core §2).
 const maxSubject = 255
 
 func (p *Part) linkAccounts(user *directory.User, a *personRow, row *api.ImportOutcome) {
@@ -227,7 +231,7 @@ func (p *Part) linkAccounts(user *directory.User, a *personRow, row *api.ImportO
 			addNote(row, "without a linked account: its subject must have 1 to %d characters", maxSubject)
 		case a.isUnverified() && !user.EmailUnverified && p.isLinked(user, account):
 			addNote(row, "an account with an unverified address is linked to %s: if it is not theirs, run domicile link delete", user.UserName)
-		case a.isUnverified() && !user.EmailUnverified: // This also keeps a second run from undoing a takeover.
+		case a.isUnverified() && !user.EmailUnverified: // This also prevents a repeated import from undoing a handover.
 			addNote(row, "without a linked account: its address is unverified, and the person here may be somebody else; "+trustHint)
 		case ok:
 			p.applyOptional(&command.PutLink{Connection: connection.ID, Subject: account.Subject, User: user.ID, Unverified: a.isUnverified()}, row, "a linked account")
@@ -237,7 +241,7 @@ func (p *Part) linkAccounts(user *directory.User, a *personRow, row *api.ImportO
 	}
 }
 
-// isLinked reports whether an account is linked to the user.
+// isLinked reports whether the account is linked to the user.
 func (p *Part) isLinked(user *directory.User, account api.ImportAccount) bool {
 	connection, ok := FindConnection(p.currentOrg(), account.Issuer, account.ClientID)
 	if !ok {
@@ -247,7 +251,8 @@ func (p *Part) isLinked(user *directory.User, account api.ImportAccount) bool {
 	return ok && link.User == user.ID
 }
 
-// FindConnection finds an organization's connection by client id and issuer, in any usual spelling of the issuer.
+// FindConnection returns the organization's connection with the given issuer and client ID. It accepts the common
+// spellings of the issuer.
 func FindConnection(o *state.Organization, issuer, clientID string) (*directory.Connection, bool) {
 	for connection := range o.Connections() {
 		if _, err := directory.ResolveIssuer(issuer, connection.Issuer); err == nil && connection.ClientID == clientID {

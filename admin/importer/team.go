@@ -9,10 +9,10 @@ import (
 	"domicile/internal/api"
 )
 
-// team is the team and group that a row of the request maps to. Both are empty if the row was refused.
+// team holds the IDs of the team and group that a row maps to. Both are empty if the row was rejected.
 type team struct {
 	id    directory.TeamID
-	group directory.ResourceID // empty: not a group of the identity provider
+	group directory.ResourceID // empty unless the team comes from an identity provider's group
 }
 
 func (p *Part) importTeam(in *api.ImportTeam, row *api.ImportOutcome) (team, error) {
@@ -34,7 +34,7 @@ func (p *Part) importTeam(in *api.ImportTeam, row *api.ImportOutcome) (team, err
 	case err != nil:
 	case p.currentOrg().HasUserOrTeam(directory.ReferenceTeam, string(found.id)):
 		row.ID = string(found.id)
-		if duplicate := p.noteDuplicateName(found.id, row); !duplicate || found.group == "" { // the other one may have the reference id
+		if duplicate := p.noteDuplicateName(found.id, row); !duplicate || found.group == "" { // the manually created team may already have the reference ID
 			err = p.setReferenceID(directory.ReferenceTeam, row.ID, in.ReferenceID)
 		}
 	case in.ReferenceID != "":
@@ -46,7 +46,8 @@ func (p *Part) importTeam(in *api.ImportTeam, row *api.ImportOutcome) (team, err
 	return found, nil
 }
 
-// noteDuplicateName reports a group's team that has the same name as a manually created team. The provider cannot remove members from that one.
+// noteDuplicateName adds a note and returns true if a group's team and a manually created team share this team's name.
+// The identity provider cannot remove members from the manually created team.
 func (p *Part) noteDuplicateName(id directory.TeamID, row *api.ImportOutcome) bool {
 	current, _ := access.FindTeam(p.currentOrg(), id)
 	if !current.HasDuplicateName {
@@ -70,8 +71,8 @@ func (p *Part) noteDuplicateName(id directory.TeamID, row *api.ImportOutcome) bo
 	return duplicate
 }
 
-// existingTeam returns an existing team. If it comes from a group, provisioned people join through that group: a manual assignment would
-// outlast their removal.
+// existingTeam returns the IDs for an existing team. If the team comes from a SCIM group, provisioned users join it
+// through that group, because a manual assignment would outlast their removal from the group.
 func existingTeam(t access.Team) team {
 	if t.Group != nil && t.Group.Source == directory.SourceSCIM {
 		return team{id: t.ID, group: t.Group.ID}
@@ -79,7 +80,7 @@ func existingTeam(t access.Team) team {
 	return team{id: t.ID}
 }
 
-// findOrCreateTeam finds a team by its reference id or name, or makes it.
+// findOrCreateTeam finds a team by its reference ID or name, or creates it.
 func (p *Part) findOrCreateTeam(in *api.ImportTeam, fields *command.GroupFields, row *api.ImportOutcome) (team, error) {
 	o := p.currentOrg()
 	if id, known := o.ByReferenceID(directory.ReferenceTeam, in.ReferenceID); known {
@@ -115,7 +116,7 @@ func (p *Part) findOrCreateTeam(in *api.ImportTeam, fields *command.GroupFields,
 	return created, p.apply(&command.PutTeam{ID: created.id, TeamFields: directory.TeamFields{Name: fields.DisplayName}, NameKey: fields.DisplayNameKey})
 }
 
-// findOrCreateGroup finds a group of the identity provider's by its SCIM id or name, or makes it.
+// findOrCreateGroup finds an identity provider's group by its SCIM ID or name, or creates it.
 func (p *Part) findOrCreateGroup(in *api.ImportTeam, fields *command.GroupFields, row *api.ImportOutcome) (team, error) {
 	o := p.currentOrg()
 	id, known := o.BySCIMID(true, in.SCIMID)
@@ -137,7 +138,8 @@ func (p *Part) findOrCreateGroup(in *api.ImportTeam, fields *command.GroupFields
 	return team{id: group.Team, group: id}, p.setSCIMID(id, in.SCIMID)
 }
 
-// resolveTeam finds the team of a membership.
+// resolveTeam returns the team that a membership refers to. If that team was not imported, it adds a note and returns
+// false.
 func (p *Part) resolveTeam(membership api.ImportPlace, row *api.ImportOutcome) (team, bool) {
 	if membership.Team < 0 || membership.Team >= len(p.teams) || p.teams[membership.Team] == (team{}) {
 		addNote(row, "without a membership: its team did not come")
@@ -146,7 +148,7 @@ func (p *Part) resolveTeam(membership api.ImportPlace, row *api.ImportOutcome) (
 	return p.teams[membership.Team], true
 }
 
-// nestGroup makes a group a member of others.
+// nestGroup adds a group as a member of its parent groups.
 func (p *Part) nestGroup(member team, parents []api.ImportPlace, row *api.ImportOutcome) {
 	for _, membership := range parents {
 		if parent, ok := p.resolveTeam(membership, row); ok && parent.group != "" && member.group != "" {

@@ -11,13 +11,14 @@ import (
 
 func FoldAddress(address string) string { return directory.Fold(strings.TrimSpace(address)) }
 
-// FoldDomain leaves letters beyond ASCII alone: a look-alike must be refused, not corrected.
+// FoldDomain normalizes a domain name. It lowercases only ASCII letters, because a look-alike character must be
+// rejected rather than corrected.
 func FoldDomain(domain string) string {
 	return asciiDomain(directory.LowerASCII(strings.TrimSpace(domain)))
 }
 
-// asciiDomain returns the ASCII form of a domain that is written as it is spoken (IDNA), such as bücher.example. One whose letters only look
-// like ASCII comes back as it was.
+// asciiDomain returns the ASCII (IDNA) form of an internationalized domain name such as bücher.example. A name whose
+// characters merely look like ASCII is returned unchanged.
 func asciiDomain(name string) string {
 	ascii, err := idna.Lookup.ToASCII(name)
 	labels := strings.Split(ascii, ".")
@@ -41,7 +42,7 @@ func NormalizeNote(note string) string {
 	return strings.TrimSpace(strings.ReplaceAll(note, "\r\n", "\n"))
 }
 
-// ValidateNote checks a reviewer's words.
+// ValidateNote validates a reviewer's note.
 func ValidateNote(note string, required bool) error {
 	switch {
 	case len(note) > directory.MaxNote:
@@ -52,7 +53,7 @@ func ValidateNote(note string, required bool) error {
 	return directory.ValidateText("note", strings.NewReplacer("\n", " ", "\t", " ").Replace(note))
 }
 
-// NotInPlan is the refusal of what a plan does not include.
+// NotInPlan returns the error for a feature that the organization's plan does not include.
 func NotInPlan(field, feature, plan string) error {
 	if plan == "" {
 		return directory.Errorf(directory.KindForbidden, field,

@@ -12,7 +12,7 @@ import (
 	"domicile/mail"
 )
 
-// That a webhook is stopped its owner hears by mail: the organization's, or of the region's own those who look after it.
+// When a webhook is stopped, the organization's owner gets an email. For a region webhook, the operators do.
 func TestEmails_reportStoppedWebhook(t *testing.T) {
 	w := newTestEnv(t)
 	w.createOrganization("acme", "rosa@acme.example")
@@ -28,7 +28,8 @@ func TestEmails_reportStoppedWebhook(t *testing.T) {
 	}
 }
 
-// While the day's quota of the mail server is used up letters wait, invitations too; none is lost, and all come when there is a new one.
+// While the mail server's daily quota is exhausted, all emails wait, including invitations. They are all delivered once
+// the quota resets.
 func TestOutbox_retriesUntilMailQuotaResets(t *testing.T) {
 	w := newTestEnv(t)
 	tomorrow := w.Now().Add(20 * time.Hour)
@@ -39,7 +40,7 @@ func TestOutbox_retriesUntilMailQuotaResets(t *testing.T) {
 		return nil
 	}
 	defer w.startMailServer()()
-	w.createOrganization("acme", "rosa@acme.example") // is sent a link to set up its sign-in
+	w.createOrganization("acme", "rosa@acme.example") // queues an email with an enrollment link
 	deps := w.deps()
 	o := w.newOutbox(func(d *Deps) {
 		d.Setup = func(ctx context.Context, _ directory.OrganizationID, address string) error {

@@ -1,8 +1,7 @@
-// Package jobs runs background jobs that are needed once per region, not once per node. The leader runs them from a table of
-// jobs.
-// It never runs a job on a node that does not lead, and never lets one job, the mail server or an application block another
-// job or stop the node.
+// Package jobs runs the background jobs that are needed once per region rather than once per node. Only the leader runs
+// them. A failing or slow job, mail server or application never blocks another job or stops the node.
 //
-// Mails and logouts at applications are messages in the ledger (directory.Message): written with the change that causes
-// them, delivered at least once, and acknowledged afterwards. Mails about failed directory sync are collected instead.
+// Emails and logout notifications to applications are outbox messages in the ledger (directory.Message). They are
+// written together with the change that causes them, delivered at least once, and then acknowledged. Emails about
+// directory sync failures are batched instead.
 package jobs

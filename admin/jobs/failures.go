@@ -16,49 +16,50 @@ import (
 	"domicile/mail"
 )
 
-// Timing of the mails to owners about failed requests of their identity provider.
+// These constants control when owners are emailed about failed requests from their identity provider.
 const (
-	batchWindow        = time.Minute      // from the first failure to the mail, so that a burst of failures is one mail
-	minEmailInterval   = time.Hour        // from one mail to the next
-	maxRejectedBackoff = 24 * time.Hour   // between tries, while the mail server refuses the owner's address
-	minServerBackoff   = 20 * time.Second // between tries, while the mail server fails
+	batchWindow        = time.Minute      // delay after the first failure, so that a burst results in one email
+	minEmailInterval   = time.Hour        // minimum time between two emails
+	maxRejectedBackoff = 24 * time.Hour   // maximum retry delay while the mail server rejects the address
+	minServerBackoff   = 20 * time.Second // minimum retry delay while the mail server is failing
 	maxServerBackoff   = 10 * time.Minute
 )
 
-// failureNotifier notifies owners of failures in their sync log. A mail is sent before it is recorded in the ledger, so none is lost with
-// a leader. If the leader fails in between, the next one sends the mail again, with the same Message-ID.
+// failureNotifier emails owners about failures in their sync log. An email is sent before it is recorded in the ledger,
+// so a leader failure cannot lose it. If the leader fails between the two steps, the next leader sends the email again
+// with the same Message-ID.
 type failureNotifier struct {
 	Deps
-	pending map[directory.OrganizationID]*pendingReport // each is used by one mail at a time
+	pending map[directory.OrganizationID]*pendingReport // each entry is used by one goroutine at a time
 
-	mu     sync.Mutex    // guards what follows
-	resume time.Time     // nothing is sent before this time, after a failure of the mail server
-	wait   time.Duration // that was waited for it
+	mu     sync.Mutex    // guards the fields below
+	resume time.Time     // after a mail server failure, no email is sent before this time
+	wait   time.Duration // current backoff delay
 }
 
-// pendingReport is an organization with failures that were not reported yet.
+// pendingReport tracks an organization whose failures have not been reported yet.
 type pendingReport struct {
 	backoff
-	emailed uint64 // failures that were mailed, but not yet recorded in the ledger
-	done    bool   // the ledger knows
+	emailed uint64 // failure count that was emailed but is not yet recorded in the ledger
+	done    bool   // the notification is recorded in the ledger
 }
 
-// run sends what is due.
+// run sends the emails that are due.
 func (f *failureNotifier) run(ctx context.Context) error {
 	if f.isPaused() {
 		return nil
 	}
-	view, err := f.Viewer.View(ctx, state.Confirmed()) // must include the mails of earlier leaders
+	view, err := f.Viewer.View(ctx, state.Confirmed()) // must include the emails that earlier leaders recorded
 	if err != nil {
 		return fmt.Errorf("look for failures to tell of: %w", err)
 	}
-	var group errgroup.Group // a mail server may take ten minutes for a mail, which must not delay the next owner
+	var group errgroup.Group // one email can take ten minutes and must not delay the others
 	group.SetLimit(queueWorkers)
 	for _, o := range f.dueOrganizations(view, f.Now()) {
 		p := f.pending[o.Record().ID]
 		group.Go(func() error {
 			if f.isPaused() || !f.IsLeader() {
-				return nil // the new leader goes on
+				return nil // a later run or the new leader sends the email
 			}
 			return runWithRecover(ctx, func(ctx context.Context) error { return f.notify(ctx, o, p) })
 		})
@@ -72,7 +73,7 @@ func (f *failureNotifier) isPaused() bool {
 	return f.Now().Before(f.resume)
 }
 
-// updateServerBackoff records whether the mail server works.
+// updateServerBackoff increases the backoff after a mail server failure, and resets it otherwise.
 func (f *failureNotifier) updateServerBackoff(failed bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -85,7 +86,7 @@ func (f *failureNotifier) updateServerBackoff(failed bool) {
 	}
 }
 
-// dueOrganizations returns the organizations whose mail is due, and forgets those with nothing to report.
+// dueOrganizations returns the organizations whose email is due. It stops tracking those that have nothing to report.
 func (f *failureNotifier) dueOrganizations(view *state.View, now time.Time) []*state.Organization {
 	var due []*state.Organization
 	next := make(map[directory.OrganizationID]*pendingReport)
@@ -107,7 +108,7 @@ func (f *failureNotifier) dueOrganizations(view *state.View, now time.Time) []*s
 	return due
 }
 
-// firstAttemptTime returns when new failures are reported.
+// firstAttemptTime returns the earliest time at which new failures may be reported.
 func firstAttemptTime(counts directory.SyncCounts, now time.Time) time.Time {
 	due := now.Add(batchWindow)
 	if counts.NotifiedAt == 0 {
@@ -115,7 +116,7 @@ func firstAttemptTime(counts directory.SyncCounts, now time.Time) time.Time {
 	}
 	last := fromLedgerTime(counts.NotifiedAt)
 	if last.After(now) {
-		last = now // a clock was wrong
+		last = now // clock skew
 	}
 	if next := last.Add(minEmailInterval); next.After(due) {
 		return next
@@ -123,7 +124,8 @@ func firstAttemptTime(counts directory.SyncCounts, now time.Time) time.Time {
 	return due
 }
 
-// notify sends one organization's mail and records it in the ledger. An error means that other mails would fail too.
+// notify sends one organization's email and records it in the ledger. It returns an error only if other emails would
+// fail too.
 func (f *failureNotifier) notify(ctx context.Context, o *state.Organization, p *pendingReport) error {
 	org, counts := o.Record().ID, o.SyncCounts()
 	if p.emailed == 0 {
@@ -144,7 +146,7 @@ func (f *failureNotifier) notify(ctx context.Context, o *state.Organization, p *
 	}
 	err := f.propose(ctx, org, &command.MarkNotified{Failures: p.emailed})
 	switch directory.KindOf(err) {
-	case 0, directory.KindNotFound: // not found: the organization went meanwhile
+	case 0, directory.KindNotFound: // KindNotFound means that the organization was deleted in the meantime.
 		p.done = true
 		return nil
 	case directory.KindUnavailable, directory.KindExpired:
@@ -154,7 +156,7 @@ func (f *failureNotifier) notify(ctx context.Context, o *state.Organization, p *
 	return nil
 }
 
-// scheduleRetry retries an organization later, with growing pauses.
+// scheduleRetry schedules another attempt for an organization with exponential backoff, and logs the error.
 func (f *failureNotifier) scheduleRetry(ctx context.Context, org directory.OrganizationID, p *pendingReport, minDelay, maxDelay time.Duration, err error) {
 	p.increase(f.Now(), minDelay, maxDelay)
 	f.Logger.LogAttrs(ctx, slog.LevelWarn, "owners could not be told of failures",

@@ -13,7 +13,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-// runNotifier is one run of the job that must go well.
+// runNotifier runs the failure notifier once and reports any error.
 func (w *testEnv) runNotifier(f *failureNotifier) {
 	w.Helper()
 	if err := f.run(w.Context()); err != nil {
@@ -21,7 +21,7 @@ func (w *testEnv) runNotifier(f *failureNotifier) {
 	}
 }
 
-// checkRecipients checks to whom mails went so far.
+// checkRecipients checks the sorted recipients of all emails sent so far.
 func (w *testEnv) checkRecipients(when string, want ...string) {
 	w.Helper()
 	var to []string
@@ -39,7 +39,7 @@ func TestFailureNotifier_batchesAndSendsAtMostHourly(t *testing.T) {
 	defer w.startMailServer()()
 	w.createOrganization("acme", "rosa@acme.example")
 	w.createOrganization("beta", "bo@beta.example")
-	w.createOrganization("mute", "") // has nobody to tell
+	w.createOrganization("mute", "") // has no owner to notify
 	f := &failureNotifier{Deps: w.deps()}
 	w.runNotifier(f)
 	w.addFailures("acme", directory.SyncRow{Detail: "first"})
@@ -84,8 +84,8 @@ func TestFailureNotifier_batchesAndSendsAtMostHourly(t *testing.T) {
 	}
 }
 
-// A mail that went out but could not be marked is not sent again by this leader; the next one sends it once more, and mail
-// programs know it again.
+// If an email was sent but could not be recorded, the same leader does not send it again. The next leader sends it once
+// more with the same Message-ID, so that email clients can detect the duplicate.
 func TestFailureNotifier_newLeaderResendsWithSameMessageID(t *testing.T) {
 	w := newTestEnv(t)
 	defer w.startMailServer()()
@@ -148,13 +148,13 @@ func TestFailureNotifier_backsOffWhileMailServerIsDown(t *testing.T) {
 	w.Advance(time.Minute)
 	stop()
 	tries := 0
-	for range 60 * 6 { // an hour in ticks
+	for range 60 * 6 { // one hour of polls
 		if f.run(t.Context()) != nil {
 			tries++
 		}
 		w.Advance(jobPollInterval)
 	}
-	// After 20, 40, 80, 160, 320 s and then every ten minutes, one organization each time.
+	// Attempts happen after 20, 40, 80, 160 and 320 seconds, and then every ten minutes.
 	if tries < 8 || tries > 12 {
 		t.Errorf("%d tries in an hour, want about 10", tries)
 	}
@@ -167,7 +167,7 @@ func TestFailureNotifier_backsOffWhileMailServerIsDown(t *testing.T) {
 	}
 }
 
-// An address that is refused keeps nobody else waiting, and is tried again later and later.
+// A rejected address does not delay other emails and is retried with exponential backoff.
 func TestFailureNotifier_retriesRejectedAddressWithBackoff(t *testing.T) {
 	w := newTestEnv(t)
 	refused := 0
@@ -188,11 +188,11 @@ func TestFailureNotifier_retriesRejectedAddressWithBackoff(t *testing.T) {
 	w.Advance(time.Minute)
 	w.runNotifier(f)
 	w.checkRecipients("beside a refused address", "bo@beta.example")
-	for range 72 * 6 { // three days in ten minutes
+	for range 72 * 6 { // three days in steps of ten minutes
 		w.Advance(10 * time.Minute)
 		w.runNotifier(f)
 	}
-	if refused < 6 || refused > 8 { // at once, after 1, 2, 4, 8, 16 h, and then daily
+	if refused < 6 || refused > 8 { // immediately, after 1, 2, 4, 8 and 16 hours, and then daily
 		t.Errorf("%d tries in three days, want about 7", refused)
 	}
 	if c := w.syncCounts("acme"); c.Notified != 0 {
@@ -257,7 +257,7 @@ func TestFailureEmail_listsNewestFailures(t *testing.T) {
 	}
 }
 
-// The failures may have left the bounded log before the mail goes.
+// The failures may have expired from the sync log before the email is sent.
 func TestFailureEmail_countsExpiredFailures(t *testing.T) {
 	w := newTestEnv(t)
 	w.createOrganization("acme", "rosa@acme.example")
@@ -292,7 +292,8 @@ func TestAdviceFor_matchesStatusAndType(t *testing.T) {
 	}
 }
 
-// A failed deactivation leads the email, once for each person, however often the identity provider retries and whatever else fails.
+// The email lists failed deactivations first, once per user, regardless of how often the identity provider retries or
+// what else fails.
 func TestFailureNotifier_listsUsersWhoAreStillActive(t *testing.T) {
 	w := newTestEnv(t)
 	defer w.startMailServer()()

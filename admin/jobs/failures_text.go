@@ -12,10 +12,10 @@ import (
 	"domicile/mail"
 )
 
-// maxListedFailures bounds the failures that a mail shows; it counts them all.
+// maxListedFailures limits the number of failures that an email lists. The total in the email includes all failures.
 const maxListedFailures = 10
 
-// failureEmail is the mail about the failures that an organization's owners do not know of.
+// failureEmail returns the email about the organization's unreported sync failures.
 func (t composer) failureEmail(o *state.Organization) mail.Message {
 	org, counts := o.Record(), o.SyncCounts()
 	unreported := counts.Failures - counts.Notified
@@ -48,7 +48,7 @@ func (t composer) failureLine(row *directory.SyncRow) string {
 	return t.FormatTime(fromLedgerTime(row.At)) + " · " + t.describeRequest(row) + ": " + strings.TrimSuffix(detail, ".") + ". " + t.Text(adviceFor(row))
 }
 
-// failedDeactivationText returns the paragraphs about failed deactivations.
+// failedDeactivationText returns the paragraphs that list failed deactivations.
 func (t composer) failedDeactivationText(rows []*directory.SyncRow) []string {
 	text := []string{t.Text("Your identity provider could not deactivate these people, so they still have access. Fix the cause, and send the change again:")}
 	for _, row := range rows[:min(len(rows), maxListedFailures)] {
@@ -60,8 +60,9 @@ func (t composer) failedDeactivationText(rows []*directory.SyncRow) []string {
 	return text
 }
 
-// newestFailures returns the newest unreported failures, newest first. active has one failed deactivation for each user who is still
-// active, however many other failures came after it; it is cut off above maxListedFailures.
+// newestFailures returns the most recent unreported failures, newest first. The active result holds one failed
+// deactivation for each user who is still active, regardless of how many other failures followed it. The search stops
+// once active has more than maxListedFailures entries.
 func newestFailures(o *state.Organization, unreported uint64) (rows, active []*directory.SyncRow) {
 	for row := range o.SyncLog() {
 		if unreported == 0 || len(active) > maxListedFailures {
@@ -82,7 +83,7 @@ func newestFailures(o *state.Organization, unreported uint64) (rows, active []*d
 	return rows, active
 }
 
-// describeRequest describes a request.
+// describeRequest returns a short description of the request in a sync log row.
 func (t composer) describeRequest(row *directory.SyncRow) string {
 	target := cmp.Or(row.Name, string(row.ID), row.Resource)
 	if target == "" {
@@ -99,14 +100,14 @@ func (t composer) describeRequest(row *directory.SyncRow) string {
 	return t.Text("Search for %s", target)
 }
 
-// advice says what an owner can do about a kind of failure. Empty or zero columns fit all.
+// advice is the recommended action for one kind of failure. An empty scimType matches any type.
 type advice struct {
 	status   int
 	scimType string // RFC 7644 §3.12, Table 9
 	text     string
 }
 
-// adviceTable are checked in order; the first match is used.
+// adviceTable is searched in order, and the first match is used.
 var adviceTable = [...]advice{
 	{409, "", "Somebody else in this organization has the same name. Check for duplicates in the identity provider. If the person was invited here, hand them over to the identity provider."},
 	{400, "uniqueness", "Another resource has the same value. Check for duplicates in the identity provider."},
@@ -124,7 +125,7 @@ var adviceTable = [...]advice{
 	{400, "", "The identity provider sent an invalid request. See the sync log, and contact its vendor or the operator of the service."},
 }
 
-// serverErrorAdvice is the advice for an error on our side.
+// serverErrorAdvice is the advice for an internal server error.
 const serverErrorAdvice = "This is an error on our side. Identity providers retry automatically. If it persists, contact the operator of the service."
 
 func adviceFor(row *directory.SyncRow) string {

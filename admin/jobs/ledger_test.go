@@ -21,7 +21,7 @@ import (
 	"domicile/mail/mailtest"
 )
 
-// testEnv is a ledger whose clock stands still until it is told to go, and a mail sink.
+// testEnv is a ledger with a manually advanced clock, and a mail sink.
 type testEnv struct {
 	*testing.T
 	*fsmtest.Ledger
@@ -29,7 +29,7 @@ type testEnv struct {
 	address string
 
 	isLeader    atomic.Bool
-	ackCommands atomic.Int64 // commands that acknowledged messages
+	ackCommands atomic.Int64 // number of AckMessages commands
 }
 
 var identity = state.Identity{Region: "us", Cluster: "test"}
@@ -42,7 +42,7 @@ func newTestEnv(t *testing.T) *testEnv {
 	return w
 }
 
-// resetLedger gives the world an empty ledger of a level.
+// resetLedger replaces the ledger with an empty one at the given level.
 func (w *testEnv) resetLedger(level uint64) {
 	w.Helper()
 	w.Ledger = fsmtest.New(w, identity, level)
@@ -55,12 +55,12 @@ func (w *testEnv) resetLedger(level uint64) {
 	})
 }
 
-// failUnavailable is a leader that takes no proposals.
+// failUnavailable is a proposal hook that fails every command as if there were no leader.
 func failUnavailable(command.Command) error {
 	return directory.Unavailable(time.Second, nil, "no leader")
 }
 
-// deps returns what a node's jobs need, with a mail server at the address.
+// deps returns the job dependencies for one node, using the mail server at w.address.
 func (w *testEnv) deps() Deps {
 	w.Helper()
 	sender, err := mail.New(mail.Config{
@@ -75,7 +75,7 @@ func (w *testEnv) deps() Deps {
 	}
 }
 
-// startMailServer runs the sink; stop ends it.
+// startMailServer starts an SMTP server for the sink and returns a function that stops it.
 func (w *testEnv) startMailServer() (stop func()) {
 	w.Helper()
 	address := w.address
@@ -99,7 +99,7 @@ func (w *testEnv) createOrganization(id directory.OrganizationID, root string) {
 	}})
 }
 
-// addFailures adds failures to an organization's sync log.
+// addFailures appends failures to an organization's sync log.
 func (w *testEnv) addFailures(org directory.OrganizationID, rows ...directory.SyncRow) {
 	w.Helper()
 	for i := range rows {
@@ -119,7 +119,7 @@ func (w *testEnv) syncCounts(org directory.OrganizationID) directory.SyncCounts 
 	return o.SyncCounts()
 }
 
-// createApplications makes applications of the region with these ids.
+// createApplications creates region applications with the given IDs.
 func (w *testEnv) createApplications(ids ...directory.ApplicationID) {
 	w.Helper()
 	for _, id := range ids {
@@ -130,14 +130,15 @@ func (w *testEnv) createApplications(ids ...directory.ApplicationID) {
 	}
 }
 
-// createConnection makes an enabled connection whose client secret expires at a time; 0: not known.
+// createConnection creates or replaces an enabled connection whose client secret expires at the given time. Zero means
+// that the expiry is unknown.
 func (w *testEnv) createConnection(org directory.OrganizationID, id directory.ConnectionID, expires directory.Time) {
 	w.Helper()
 	w.putConnection(org, &command.PutConnection{ID: id, Issuer: "https://idp.example", ClientID: "client of " + string(id), Enabled: true,
 		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic}, SecretExpires: expires})
 }
 
-// putConnection puts a connection, of which nobody is told.
+// putConnection stores a connection and acknowledges the resulting messages, so that no email is sent.
 func (w *testEnv) putConnection(org directory.OrganizationID, p *command.PutConnection) {
 	w.Helper()
 	w.MustApply(org, p)
@@ -150,13 +151,13 @@ func (w *testEnv) putConnection(org directory.OrganizationID, p *command.PutConn
 	w.MustApply("", ack)
 }
 
-// queueLogouts ends n sessions that an application knows of, each of a user of its own, and returns the sids.
+// queueLogouts opens and ends n sessions with an application, each for a separate user, and returns the session IDs.
 func (w *testEnv) queueLogouts(application directory.ApplicationID, n int) []string {
 	w.Helper()
 	return w.queueLogoutsWithPrefix(application, string(application), n)
 }
 
-// queueLogoutsWithPrefix is logouts with a prefix for the sids.
+// queueLogoutsWithPrefix is like queueLogouts, but uses the given prefix for the session IDs.
 func (w *testEnv) queueLogoutsWithPrefix(application directory.ApplicationID, prefix string, n int) []string {
 	w.Helper()
 	const org = "acme"

@@ -9,7 +9,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// A renamed group that costs many people their team is mailed with its cause, as what an identity provider removes is.
+// If renaming a group removes many users from their team, the email names the cause, as it does for removals by an
+// identity provider.
 func TestEmails_lossNamesRenamedGroupAsCause(t *testing.T) {
 	w := newTestEnv(t)
 	w.createOrganization("acme", "rosa@acme.example")

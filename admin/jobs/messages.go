@@ -15,7 +15,7 @@ import (
 	"domicile/mail"
 )
 
-// kindNames are the kinds of messages as metrics and logs call them.
+// kindNames maps message kinds to the names used in metrics and logs.
 var kindNames = [...]string{
 	0:                                  "unknown",
 	directory.MessageConnectionRequest: "request",
@@ -37,10 +37,10 @@ var kindNames = [...]string{
 	directory.MessageMove:              "move",
 }
 
-// kindDomainLost is the kind of domain message that alerts match.
+// kindDomainLost is the name for messages about a lost domain. They have their own name so that alerts can match them.
 const kindDomainLost = "domain_lost"
 
-// kindName names the kind of a message, with a word of messageKinds.
+// kindName returns the name of the message's kind for metrics and logs. Known kinds are listed by messageKinds.
 func kindName(m *directory.Message) string {
 	switch {
 	case m.Kind == directory.MessageDomain && m.Detail == directory.DomainLost.String():
@@ -53,14 +53,15 @@ func kindName(m *directory.Message) string {
 
 func messageKinds() []string { return append(kindNames[1:], kindDomainLost) }
 
-// composer writes the mails about messages.
+// composer builds the emails for outbox messages and sync failures.
 type composer struct {
 	region    directory.Region
 	operators []string
 	*ui.Language
 }
 
-// pageOrigin is where a region's pages are: the origin of the sign-in page, to which session cookies belong.
+// pageOrigin returns the base URL of a region's web pages. This is the origin of the sign-in page, to which session
+// cookies are scoped.
 func pageOrigin(region directory.Region) string {
 	if page, err := url.Parse(region.LoginURL); err == nil && page.Host != "" {
 		return page.Scheme + "://" + page.Host
@@ -68,7 +69,7 @@ func pageOrigin(region directory.Region) string {
 	return region.URL
 }
 
-// emails returns the mails for a message, one for each recipient.
+// emails returns the emails for a message, one per recipient.
 func (t composer) emails(view *state.View, m *directory.Message) []mail.Message {
 	if m.Organization == "" {
 		return t.regionEmails(m)
@@ -85,7 +86,7 @@ func (t composer) emails(view *state.View, m *directory.Message) []mail.Message 
 	render := func(text string) string { return fill(t.Text(text)) }
 	var emails []mail.Message
 	owners, to := ownerAddresses(o, m.At), slices.Clone(n.to(t, org, m))
-	if slices.Contains(to, "") { // the owner, of an organization without a root user
+	if slices.Contains(to, "") { // an empty address stands for the owners of an organization without a root user
 		to = append(to, owners...)
 	}
 	to = slices.DeleteFunc(to, func(address string) bool { return address == "" })
@@ -101,7 +102,7 @@ func (t composer) emails(view *state.View, m *directory.Message) []mail.Message 
 		link := n.page
 		switch isActor := isCausedBy(o, m, address); {
 		case isActor && n.actorText == "":
-			continue // they know
+			continue // the recipient made the change
 		case isActor:
 			email.Text = []string{render(n.actorText)}
 		case !slices.Contains(owners, address) && !slices.Contains(t.operators, address):
@@ -121,8 +122,8 @@ func (t composer) emails(view *state.View, m *directory.Message) []mail.Message 
 	return emails
 }
 
-// regionEmails returns the mails about the region itself, one for each operator: that one of its webhooks was stopped. A webhook that only fails is
-// reported by an alert.
+// regionEmails returns one email per operator for a message about the region itself. The only such email reports that a
+// region webhook was stopped. A webhook that is merely failing is reported by an alert instead.
 func (t composer) regionEmails(m *directory.Message) (emails []mail.Message) {
 	if m.Kind != directory.MessageWebhook || m.Detail != directory.DetailGone {
 		return nil
@@ -141,10 +142,11 @@ func (t composer) regionEmails(m *directory.Message) (emails []mail.Message) {
 	return emails
 }
 
-// maxOwners limits how many owners get a mail.
+// maxOwners limits the number of owners who receive an email.
 const maxOwners = 10
 
-// ownerAddresses returns the owners' addresses: the root user's or, without one, those of the people with the role.
+// ownerAddresses returns the root user's email address. If the organization has no root user, it returns the addresses
+// of users with the owner role.
 func ownerAddresses(o *state.Organization, now directory.Time) (addresses []string) {
 	if root := o.Record().RootEmail; root != "" {
 		return []string{root}
@@ -161,12 +163,12 @@ func ownerAddresses(o *state.Organization, now directory.Time) (addresses []stri
 	return addresses
 }
 
-// isCausedBy reports whether the person at an address caused a message.
+// isCausedBy reports whether the user with the given email address made the change that the message is about.
 func isCausedBy(o *state.Organization, m *directory.Message, address string) bool {
 	switch {
 	case m.Kind == directory.MessageBreakGlass:
 		return address == m.Subject
-	case m.Detail == directory.DetailAlgorithmMoved, m.Detail == directory.DetailAlgorithmOffered: // they only signed in
+	case m.Detail == directory.DetailAlgorithmMoved, m.Detail == directory.DetailAlgorithmOffered: // the user only signed in and changed nothing
 		return false
 	}
 	for row := range o.Audit() {
@@ -179,7 +181,7 @@ func isCausedBy(o *state.Organization, m *directory.Message, address string) boo
 	return false
 }
 
-// recipientReason says why an address gets mails about an organization.
+// recipientReason returns the sentence that explains why an address receives emails about an organization.
 func (t composer) recipientReason(org *directory.Organization, owners []string, address string) string {
 	switch {
 	case slices.Contains(owners, address):
@@ -192,7 +194,7 @@ func (t composer) recipientReason(org *directory.Organization, owners []string, 
 	return reasonOther
 }
 
-// facts are the time of a message, what changed, and what the reviewer said.
+// facts returns the details that an email lists: the time, the changes, the cause of a loss, and the reviewer's note.
 func (t composer) facts(o *state.Organization, m *directory.Message, n *notice) []mail.Fact {
 	facts := []mail.Fact{{Title: t.Text("When"), Text: t.FormatTime(fromLedgerTime(m.At))}}
 	if n.listsChanges {
@@ -207,7 +209,8 @@ func (t composer) facts(o *state.Organization, m *directory.Message, n *notice) 
 	return facts
 }
 
-// lossCause names the main cause of a loss.
+// lossCause returns the format string and arguments that describe the main cause of a loss. The text is empty for other
+// kinds of messages.
 func lossCause(o *state.Organization, m *directory.Message) (text string, values []any) {
 	seq, err := strconv.ParseUint(m.Subject, 10, 64)
 	loss, ok := o.Loss(seq)
@@ -220,7 +223,8 @@ func lossCause(o *state.Organization, m *directory.Message) (text string, values
 	return "", nil
 }
 
-// formatDetail writes the detail of a message for people: a time, how many people of how many, or a list of what changed.
+// formatDetail formats a message's detail for display. The detail is a time, a count such as "3 of 10 people", or a
+// list of changes.
 func (t composer) formatDetail(m *directory.Message) string {
 	if at, err := time.Parse(time.RFC3339, m.Detail); err == nil {
 		return t.FormatTime(at)
@@ -238,7 +242,8 @@ func (t composer) formatDetail(m *directory.Message) string {
 	return strings.Join(changes, ", ")
 }
 
-// issuerOf returns the identity provider that a message is about, if it still exists.
+// issuerOf returns the issuer of the connection or connection request that a message is about, or a generic phrase if
+// it no longer exists.
 func (t composer) issuerOf(o *state.Organization, m *directory.Message) string {
 	if connection, ok := o.Connection(directory.ConnectionID(m.Subject)); ok {
 		return connection.Issuer
@@ -249,7 +254,7 @@ func (t composer) issuerOf(o *state.Organization, m *directory.Message) string {
 	return t.Text("an identity provider")
 }
 
-// reviewerNote returns the reviewer's note for the step that a message is about.
+// reviewerNote returns the reviewer's note for the review step that a message is about, or "".
 func reviewerNote(o *state.Organization, m *directory.Message) string {
 	if org := o.Record(); m.Kind == directory.MessageDirectorySync && m.At == org.SCIMSince {
 		return org.SCIMNote

@@ -18,7 +18,8 @@ func (w *testEnv) composer(operators ...string) composer {
 	return composer{directory.Region{ID: "us", Name: "United States", URL: "https://us.example.com"}, operators, ui.New().Languages()[0]}
 }
 
-// render returns the addresses of a message's mails, and what the owner or the operators read.
+// render returns the recipients and subject of a message's emails, and the text that the owner or the operators
+// receive.
 func (w *testEnv) render(m *directory.Message) (to []string, subject, text string) {
 	w.Helper()
 	for _, l := range w.composer("review@saas.example", "desk@saas.example").emails(w.FSM.View(), m) {
@@ -33,7 +34,8 @@ func (w *testEnv) render(m *directory.Message) (to []string, subject, text strin
 	return to, subject, text
 }
 
-// Each message reaches those whom it concerns, and says what happened, what to do, where, and why they got it.
+// Each message is sent to the right recipients. The email explains what happened, what to do and where, and why it was
+// sent.
 func TestEmails_haveExpectedRecipientsAndContent(t *testing.T) {
 	w := newTestEnv(t)
 	w.createOrganization("acme", "rosa@acme.example")
@@ -110,7 +112,7 @@ func TestEmails_haveExpectedRecipientsAndContent(t *testing.T) {
 	}
 }
 
-// The operator's words about a request for SCIM go with the mail about them only.
+// The operator's note on a directory sync request appears only in the email about that review step.
 func TestEmails_includeDirectorySyncNoteOnlyForItsStep(t *testing.T) {
 	w := newTestEnv(t)
 	w.createOrganization("acme", "rosa@acme.example")
@@ -126,7 +128,7 @@ func TestEmails_includeDirectorySyncNoteOnlyForItsStep(t *testing.T) {
 	}
 }
 
-// The address that somebody had before is told alone, and not the new one: it may be a stranger's.
+// Only the user's previous address is notified, because the new address may belong to a stranger.
 func TestEmails_addressChangeNotifiesOnlyPreviousAddress(t *testing.T) {
 	w := newTestEnv(t)
 	w.createOrganization("acme", "rosa@acme.example")
@@ -141,7 +143,8 @@ func TestEmails_addressChangeNotifiesOnlyPreviousAddress(t *testing.T) {
 	}
 }
 
-// Somebody who is told besides the owner asks the owner, and is led to emergency access if they have it.
+// Recipients other than the owner are advised to contact the owner. Break-glass addresses also get a link to emergency
+// access.
 func TestEmails_referOtherRecipientsToOwner(t *testing.T) {
 	w := newTestEnv(t)
 	w.createOrganization("acme", "rosa@acme.example")
@@ -150,7 +153,7 @@ func TestEmails_referOtherRecipientsToOwner(t *testing.T) {
 	for _, tc := range []struct {
 		kind            directory.MessageKind
 		subject, detail string
-		want            map[string]string // where a mail leads
+		want            map[string]string // link URL by recipient
 	}{
 		{directory.MessageBreakGlass, "ana@acme.example", "", map[string]string{
 			"rosa@acme.example": people, "ana@acme.example": emergency, "bo@acme.example": emergency}},
@@ -175,18 +178,18 @@ func TestEmails_referOtherRecipientsToOwner(t *testing.T) {
 	}
 }
 
-// The person who made a change gets no mail, or a confirmation; the others get a notice.
+// The user who made a change gets either no email or a confirmation. Other recipients get a notice.
 func TestEmails_actorGetsConfirmationOrNothing(t *testing.T) {
 	w := newTestEnv(t)
 	w.createOrganization("acme", "")
 	w.MustApply("acme", &command.CreateUser{ID: "rosa", Source: directory.SourceSCIM, UserFields: command.UserFields{
 		Active: true, UserName: "rosa@acme.example", UserNameKey: "rosa@acme.example", DisplayName: "Rosa Lind", Emails: []string{"rosa@acme.example"}, Attributes: "{}",
 	}})
-	w.setBreakGlass("acme", "rosa@acme.example") // The operator gives the root user her address.
+	w.setBreakGlass("acme", "rosa@acme.example") // The operator sets the root user's address to Rosa's.
 	for i, tc := range []struct {
 		actor string
 		do    command.Payload
-		want  []string // what each address reads
+		want  []string // expected text for each recipient
 	}{
 		{"user:rosa", &command.PutConnection{ID: "a", Issuer: "https://a.example", ClientID: "c", ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic}}, nil},
 		{"operator", &command.PutConnection{ID: "b", Issuer: "https://b.example", ClientID: "c", ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic}},
@@ -227,7 +230,7 @@ func TestEmails_noneWithoutRecipients(t *testing.T) {
 	}
 }
 
-// Without a root user, those who have the role of an owner are told.
+// If the organization has no root user, users with the owner role are notified.
 func TestEmails_goToOwnerRoleWithoutRootUser(t *testing.T) {
 	w := newTestEnv(t)
 	w.createOrganization("acme", "")
@@ -244,7 +247,7 @@ func TestEmails_goToOwnerRoleWithoutRootUser(t *testing.T) {
 	}
 }
 
-// A letter about a message is the same letter, whichever node sends it.
+// The email for a message has the same ID regardless of which node sends it, or when.
 func TestEmails_haveStableIDs(t *testing.T) {
 	w := newTestEnv(t)
 	w.createOrganization("acme", "rosa@acme.example")
@@ -263,7 +266,7 @@ func TestEmails_haveStableIDs(t *testing.T) {
 	}
 }
 
-// Every state of a request and of a domain has a text, and every kind a name of its own.
+// Every connection request state and every emailed message kind has a notice, and every kind has a unique name.
 func TestNotices_coverAllKindsAndStates(t *testing.T) {
 	has := func(kind directory.MessageKind, detail string) bool {
 		return slices.ContainsFunc(notices[:], func(n notice) bool { return n.kind == kind && (n.detail == "" || n.detail == detail) })
@@ -285,7 +288,7 @@ func TestNotices_coverAllKindsAndStates(t *testing.T) {
 	}
 }
 
-// The pages that mails link to exist, and their recipients can open them.
+// The pages that emails link to exist, and the recipients are allowed to open them.
 func TestNotices_linkToAccessiblePages(t *testing.T) {
 	pathsOf := func(caller api.Caller) []string {
 		paths := []string{reviewsPage.path}

@@ -12,23 +12,23 @@ import (
 	"domicile/mail"
 )
 
-// Metrics counts what the jobs do. Labels are words of this package, never data.
+// Metrics holds the counters of the background jobs. Label values are constants from this package, never user data.
 type Metrics struct {
 	runs     *prometheus.CounterVec
 	emails   *prometheus.CounterVec
 	messages *prometheus.CounterVec
 }
 
-// The outcomes of mails and messages.
+// Label values for the email and outbox message metrics.
 const (
 	kindSyncFailures = "sync_failures"
 
 	outcomeSent    = "sent"
-	outcomeRefused = "refused" // the receiver rejects this message: an unknown address, or a 4xx for a logout
-	outcomeFailed  = "failed"  // the receiver is unreachable, or asks for a retry
+	outcomeRefused = "refused" // the receiver rejected this message, such as an unknown address or a 4xx response to a logout
+	outcomeFailed  = "failed"  // the receiver is unreachable or requested a retry
 
 	outcomeDelivered = "delivered"
-	outcomeGivenUp   = "given_up" // still refused after two days
+	outcomeGivenUp   = "given_up" // still rejected after two days
 	outcomeNotSent   = "not_sent" // there is no recipient, or no way to reach one
 )
 
@@ -53,7 +53,8 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 	return m
 }
 
-// initSeries initializes every series of mails and messages, so that an alert on an increase also sees the first one.
+// initSeries creates every email and message series with the value zero, so that alerts on an increase detect the first
+// event.
 func (m *Metrics) initSeries() {
 	for _, kind := range append(messageKinds(), kindSyncFailures) {
 		for _, outcome := range []string{outcomeSent, outcomeRefused, outcomeFailed} {
@@ -91,7 +92,8 @@ func emailOutcome(err error) string {
 	return outcomeFailed
 }
 
-// Gauges measures the messages that wait in the ledger. Every node reads them at each scrape.
+// Gauges is a Prometheus collector for pending outbox messages, expiring client secrets and failing webhooks. Every
+// node reads the values from the ledger on each scrape.
 type Gauges struct {
 	viewer state.Viewer
 	now    func() time.Time
@@ -99,7 +101,7 @@ type Gauges struct {
 	waiting, oldest, secrets, refused *prometheus.Desc
 }
 
-// NewGauges makes the collector; the caller registers it.
+// NewGauges returns a new collector. The caller must register it.
 func NewGauges(viewer state.Viewer, now func() time.Time) *Gauges {
 	return &Gauges{
 		viewer: viewer, now: now,

@@ -38,12 +38,12 @@ func TestGauges(t *testing.T) {
 			t.Errorf("%s is %v (%t), want %v", series, got, ok, want)
 		}
 	}
-	if len(values) != 2*len(messageKinds())+2 { // nothing of what is off, or of which it is not known
+	if len(values) != 2*len(messageKinds())+2 { // no series for disabled connections or unknown expiry times
 		t.Errorf("shown is %v", values)
 	}
 }
 
-// gatherGauges reads the gauges of a registry by name and the value of their one label.
+// gatherGauges returns the gauge values in a registry, keyed by metric name and the value of the only label.
 func gatherGauges(t *testing.T, registry *prometheus.Registry) map[string]float64 {
 	t.Helper()
 	families, err := registry.Gather()

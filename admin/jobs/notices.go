@@ -6,22 +6,24 @@ import (
 	"domicile/fsm/directory"
 )
 
-// notice is the English text for a kind of message, as in the catalogue of texts. {organization} is the organization's name, {subject}
-// and {detail} come from the message, and {issuer} is the identity provider of its connection or request.
+// notice is the email template for a kind of message. Its English strings are also the keys of the translations.
+// {organization} is replaced with the organization's name, {subject} and {detail} with the message's fields, and
+// {issuer} with the issuer of the message's connection or connection request.
 type notice struct {
 	kind         directory.MessageKind
-	detail       string // of the messages that it matches; empty: all
-	inRegion     bool   // it matches only messages whose subject is the name of this region
+	detail       string // matches only messages with this detail; empty matches all
+	inRegion     bool   // matches only messages whose subject is the name of this region
 	to           audience
 	subject      string
 	summary      string
-	advice       string   // to the owner, or to operators
-	actorText    string   // replaces both for the person who made the change; empty: they get no mail
-	listsChanges bool     // the detail lists what changed
-	page         pageLink // for the owner, or for operators
+	advice       string   // recommended action for the owner or the operators
+	actorText    string   // replaces summary and advice for the user who made the change; if empty, that user gets no email
+	listsChanges bool     // the message's detail is a list of changes
+	page         pageLink // link for the owner or the operators
 }
 
-// pageLink is a page that a mail leads to; {slug} is the organization's, {subject} the message's.
+// pageLink is a page that an email links to. In path, {slug} is replaced with the organization's slug and {subject}
+// with the message's subject.
 type pageLink struct{ path, title string }
 
 var (
@@ -53,7 +55,8 @@ func toOwnerAndOperators(t composer, org *directory.Organization, _ *directory.M
 	return append([]string{org.RootEmail}, t.operators...)
 }
 
-// toOwnerAndBreakGlass are the owner and the break-glass addresses, including those just removed from the list.
+// toOwnerAndBreakGlass returns the owner's address and the break-glass addresses, including those that were just
+// removed from the list.
 func toOwnerAndBreakGlass(_ composer, org *directory.Organization, m *directory.Message) []string {
 	to := append([]string{org.RootEmail}, org.BreakGlass...)
 	if m.Kind == directory.MessageBreakGlassList {
@@ -62,17 +65,17 @@ func toOwnerAndBreakGlass(_ composer, org *directory.Organization, m *directory.
 	return to
 }
 
-// toUserAndOwner is the person whose credentials changed, and the owner.
+// toUserAndOwner returns the addresses of the user whose credentials changed and of the owner.
 func toUserAndOwner(_ composer, org *directory.Organization, m *directory.Message) []string {
 	return []string{m.Subject, org.RootEmail}
 }
 
-// toPreviousAddress is the previous address.
+// toPreviousAddress returns the address that the user had before the change.
 func toPreviousAddress(_ composer, _ *directory.Organization, m *directory.Message) []string {
 	return []string{m.Subject}
 }
 
-// Why people get mails about an organization.
+// These sentences explain to recipients why they received an email.
 const (
 	reasonOwner      = "You received this mail because this address belongs to the owner of {organization}."
 	reasonOperator   = "You received this mail because you are an operator of this region."
@@ -83,7 +86,7 @@ const (
 // contactOwnerAdvice is the advice for recipients who cannot change anything themselves.
 const contactOwnerAdvice = "If you did not expect this, tell the owner of {organization} at once."
 
-// notices are checked in order; the first match is sent.
+// notices is searched in order, and the first match is sent.
 var notices = [...]notice{
 	{
 		kind: directory.MessageConnectionRequest, detail: "submitted", to: toOperators, page: reviewsPage,
@@ -246,7 +249,7 @@ var notices = [...]notice{
 	},
 }
 
-// changeLabels are the readable names of the ledger's changes.
+// changeLabels maps the ledger's names for changes to display labels.
 var changeLabels = map[string]string{
 	"created":                 "New connection",
 	"deleted":                 "Deleted",

@@ -16,55 +16,56 @@ import (
 	"domicile/mail"
 )
 
-// How messages are delivered.
+// These constants control the delivery of outbox messages.
 const (
-	outboxPollInterval = time.Second      // between polls for waiting messages
-	queueWorkers       = 4                // deliveries to one receiver at once
-	minRetryDelay      = time.Second      // between tries, while a receiver fails
-	maxRetryDelay      = 10 * time.Minute // likewise
-	finalAttemptMargin = 10 * time.Minute // before the ledger drops a message
-	backlogAge         = time.Minute      // from which a message was probably tried by an earlier leader
+	outboxPollInterval = time.Second      // time between polls for pending messages
+	queueWorkers       = 4                // maximum concurrent deliveries to one receiver
+	minRetryDelay      = time.Second      // initial backoff while a receiver is failing
+	maxRetryDelay      = 10 * time.Minute // maximum backoff while a receiver is failing
+	finalAttemptMargin = 10 * time.Minute // time between the final attempt and the message's expiry
+	backlogAge         = time.Minute      // older messages were probably attempted by an earlier leader
 )
 
-// LogoutTimeout is how long an application has to accept a logout; one that was scaled to zero has to start first.
+// LogoutTimeout is the time that an application has to accept a logout. It allows for an application that was scaled to
+// zero and must start first.
 const LogoutTimeout = time.Minute
 
-// errRejected marks a logout that the application has rejected. It says nothing about other logouts.
+// errRejected indicates that the application rejected one logout. Other logouts may still succeed.
 var errRejected = errors.New("the logout was rejected")
 
-// outbox delivers the messages of the ledger, each at least once, and acknowledges them afterwards. Each receiver has its own queue, so
-// that a slow one delays no others. Retry state is kept in memory only: a new leader starts over.
+// outbox delivers each message in the ledger at least once and then acknowledges it. Each receiver has its own queue,
+// so that a slow receiver does not delay the others. Retry state is kept only in memory, so a new leader starts over.
 type outbox struct {
 	Deps
-	workers sync.WaitGroup // deliveries under way
+	workers sync.WaitGroup // deliveries in progress
 
-	mu         sync.Mutex // guards what follows, and what is in it
+	mu         sync.Mutex // guards the maps below and their values
 	deliveries map[directory.MessageID]*delivery
 	queues     map[destination]*queue
 }
 
-// destination is the application that a queue leads to; empty: the mail server.
+// destination identifies the receiver of a queue. It is an application ID, or empty for the mail server.
 type destination = directory.ApplicationID
 
-// queue has the deliveries to one receiver that are due. Messages that it has rejected are retried one at a time, and only while no
-// other message waits, so they delay nothing however many they are.
+// queue holds the due deliveries for one receiver. Messages that the receiver has rejected are retried one at a time,
+// and only while no other message is waiting, so that even a large number of them causes no delay.
 type queue struct {
 	waiting  []*delivery // new messages first
 	rejected []*delivery
-	retrying bool // a rejected message is under way
-	busy     int  // workers
+	retrying bool // a rejected message is being retried
+	busy     int  // number of running workers
 	backoff
 }
 
-// delivery is a message on its way.
+// delivery tracks the delivery state of one message.
 type delivery struct {
 	*directory.Message
 	phase phase
 	backoff
-	rejected  bool     // the last try failed because of this message, not because of the receiver
-	accepted  []string // addresses whose mail was accepted
-	failed    []string // addresses that are skipped until the deferred ones have their mail
-	failedErr error    // about one of these
+	rejected  bool     // the last attempt failed because of this message, not because of the receiver
+	accepted  []string // addresses whose email the mail server accepted
+	failed    []string // rejected or unconfirmed addresses, skipped until all deferred emails are sent
+	failedErr error    // error for one of the failed addresses
 }
 
 type phase uint8
@@ -72,16 +73,16 @@ type phase uint8
 const (
 	phaseWaiting phase = iota
 	phaseInFlight
-	phaseDone // to be acknowledged
+	phaseDone // ready to be acknowledged
 )
 
-// backoff is when the next try may be, and the pause before it.
+// backoff holds the time of the next attempt and the current retry delay.
 type backoff struct {
 	due  time.Time
 	wait time.Duration
 }
 
-// increase doubles the pause, within bounds.
+// increase doubles the delay, clamps it between minDelay and maxDelay, and schedules the next attempt with jitter.
 func (b *backoff) increase(now time.Time, minDelay, maxDelay time.Duration) {
 	b.wait = min(max(2*b.wait, minDelay), maxDelay)
 	b.due = now.Add(seal.Jitter(b.wait))
@@ -112,7 +113,7 @@ func (o *outbox) run(ctx context.Context) error {
 	return nil
 }
 
-// wait waits for the deliveries that are under way.
+// wait blocks until all deliveries in progress have finished.
 func (o *outbox) wait() { o.workers.Wait() }
 
 func (o *outbox) isIdle() bool {
@@ -121,7 +122,7 @@ func (o *outbox) isIdle() bool {
 	return len(o.deliveries) == 0
 }
 
-// acknowledge tells the ledger what was delivered, or given up.
+// acknowledge removes delivered and abandoned messages from the ledger.
 func (o *outbox) acknowledge(ctx context.Context) error {
 	for ids := range slices.Chunk(o.doneIDs(), command.MaxMessageIDs) {
 		if err := o.propose(ctx, "", &command.AckMessages{IDs: ids}); err != nil {
@@ -143,7 +144,7 @@ func (o *outbox) doneIDs() []directory.MessageID {
 	return ids
 }
 
-// refillQueues queues the messages that are due, and forgets those that are no longer in the ledger.
+// refillQueues queues the messages that are due, and drops the state of messages that are no longer in the ledger.
 func (o *outbox) refillQueues(view *state.View) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -158,7 +159,7 @@ func (o *outbox) refillQueues(view *state.View) {
 		if d == nil {
 			d = &delivery{Message: message}
 			if at := fromLedgerTime(message.At); now.Sub(at) > backlogAge {
-				d.due = at // sorts it behind new messages
+				d.due = at // sorts the message after newer ones
 			}
 		}
 		deliveries[id] = d
@@ -184,7 +185,7 @@ func (o *outbox) refillQueues(view *state.View) {
 	}
 }
 
-// startWorkers starts as many workers for each queue as there is work for, up to queueWorkers.
+// startWorkers starts a worker for each queued delivery, up to queueWorkers per queue.
 func (o *outbox) startWorkers(ctx context.Context) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -201,7 +202,7 @@ func (o *outbox) startWorkers(ctx context.Context) {
 	}
 }
 
-// runWorker delivers the messages of a queue until there is nothing more to do.
+// runWorker delivers messages from a queue until next returns nil.
 func (o *outbox) runWorker(ctx context.Context, q *queue) {
 	for {
 		d := o.next(ctx, q)
@@ -217,9 +218,10 @@ func (o *outbox) runWorker(ctx context.Context, q *queue) {
 	}
 }
 
-// next takes the first delivery off a queue; nil ends a worker. While the receiver fails, one worker stays to probe it.
+// next removes the first delivery from a queue and returns it. It returns nil if the calling worker should exit. While
+// the receiver is failing, only one worker is allowed to probe it.
 func (o *outbox) next(ctx context.Context, q *queue) *delivery {
-	leading := ctx.Err() == nil && o.IsLeader() // else the new leader goes on
+	leading := ctx.Err() == nil && o.IsLeader() // otherwise the new leader takes over
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	backingOff := q.wait > 0 && (q.busy > 1 || o.Now().Before(q.due))
@@ -238,7 +240,7 @@ func (o *outbox) next(ctx context.Context, q *queue) *delivery {
 	return d
 }
 
-// deliver makes one try; without an error the message is done, and the outcome says how.
+// deliver makes one delivery attempt. If err is nil, the message is finished and outcome is its metric label.
 func (o *outbox) deliver(ctx context.Context, d *delivery) (outcome string, err error) {
 	switch d.Kind {
 	case directory.MessageSetup:
@@ -261,7 +263,7 @@ func (o *outbox) deliver(ctx context.Context, d *delivery) (outcome string, err 
 	return outcomeDelivered, err
 }
 
-// deliverLink mails a link to one address, unless the link would no longer work.
+// deliverLink emails a link to one address, unless the link would no longer work.
 func (o *outbox) deliverLink(configured bool, send func() error) (outcome string, err error) {
 	if o.Mailer == nil || !configured {
 		return outcomeNotSent, nil
@@ -270,13 +272,14 @@ func (o *outbox) deliverLink(configured bool, send func() error) (outcome string
 	switch directory.KindOf(err) {
 	case directory.KindInvalid, directory.KindNotFound:
 		return outcomeNotSent, nil
-	case directory.KindTooLarge: // it had many just now
+	case directory.KindTooLarge: // the address has received too many emails recently
 		return "", fmt.Errorf("%w: %w", mail.ErrDeferred, err)
 	}
 	return outcomeDelivered, err
 }
 
-// deliverEmails mails all recipients of a message that an earlier try did not reach. A failure for one does not block the others.
+// deliverEmails emails each recipient of a message that an earlier attempt did not reach. A failure for one recipient
+// does not block the others.
 func (o *outbox) deliverEmails(ctx context.Context, d *delivery) (outcome string, err error) {
 	view, err := o.Viewer.View(ctx, state.Local())
 	if err != nil {
@@ -313,18 +316,18 @@ func (o *outbox) deliverEmails(ctx context.Context, d *delivery) (outcome string
 	return outcomeDelivered, failedErr
 }
 
-// isRecipientError reports whether an error affects only one letter, not the mail server.
+// isRecipientError reports whether an error affects only a single email rather than the whole mail server.
 func isRecipientError(err error) bool {
 	return errors.Is(err, mail.ErrRejected) || errors.Is(err, mail.ErrDeferred) || errors.Is(err, mail.ErrUnconfirmed)
 }
 
-// recordAttempt notes how a try ended.
+// recordAttempt updates the delivery state and the metrics after an attempt, and logs a failure.
 func (o *outbox) recordAttempt(ctx context.Context, q *queue, d *delivery, outcome string, err error) {
 	o.mu.Lock()
 	wasRejected := d.rejected
 	q.retrying = q.retrying && !wasRejected
 	o.mu.Unlock()
-	if err != nil && ctx.Err() != nil { // this node stops; its successor tries
+	if err != nil && ctx.Err() != nil { // this node is shutting down, and the next leader will retry
 		return
 	}
 	if err == nil {
@@ -350,7 +353,8 @@ func (o *outbox) finish(q *queue, d *delivery) {
 	d.phase, q.backoff = phaseDone, backoff{}
 }
 
-// scheduleRetry retries a delivery later. It pauses the whole queue, unless the receiver works and rejected only this message.
+// scheduleRetry schedules another attempt of a failed delivery. It also backs off the whole queue, unless the receiver
+// is working and rejected only this message.
 func (o *outbox) scheduleRetry(q *queue, d *delivery, err error) (outcome string) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -366,7 +370,7 @@ func (o *outbox) scheduleRetry(q *queue, d *delivery, err error) (outcome string
 		return d.retryRejected(now, minRetryDelay, maxRetryDelay)
 	case errors.Is(err, mail.ErrRejected):
 		return d.retryRejected(now, minEmailInterval, maxRejectedBackoff)
-	case errors.Is(err, mail.ErrUnconfirmed): // it may have arrived, so do not repeat it every few minutes
+	case errors.Is(err, mail.ErrUnconfirmed): // the email may have arrived, so do not resend it every few minutes
 		d.increase(now, minEmailInterval, maxRejectedBackoff)
 	default:
 		d.increase(now, minRetryDelay, maxRetryDelay)
@@ -374,7 +378,8 @@ func (o *outbox) scheduleRetry(q *queue, d *delivery, err error) (outcome string
 	return outcomeFailed
 }
 
-// retryRejected schedules the next try of a rejected message. The last one is shortly before the ledger would drop the message.
+// retryRejected schedules the next attempt for a rejected message, or gives up. The final attempt happens shortly
+// before the ledger would drop the message.
 func (d *delivery) retryRejected(now time.Time, minDelay, maxDelay time.Duration) (outcome string) {
 	last := fromLedgerTime(d.At + directory.MessageTTL).Add(-finalAttemptMargin)
 	if !now.Before(last) {

@@ -21,11 +21,11 @@ import (
 	"domicile/fsm/directory"
 )
 
-// receiver is an application's back-channel on loopback. It keeps the sids that it took.
+// receiver is an application's back-channel logout endpoint on loopback. It records the session IDs that it accepts.
 type receiver struct {
 	*httptest.Server
-	broken   atomic.Bool   // it answers 500
-	stuck    chan struct{} // if set, it answers nobody before this is closed
+	broken   atomic.Bool   // if true, requests get status 500
+	stuck    chan struct{} // if not nil, requests block until it is closed
 	requests atomic.Int64
 
 	mu   sync.Mutex
@@ -64,7 +64,7 @@ func (r *receiver) receivedSIDs() []string {
 	return slices.Sorted(slices.Values(r.sids))
 }
 
-// newLogoutFunc posts logouts to the receivers of their applications.
+// newLogoutFunc returns a Deps.Logout function that posts each logout to its application's receiver.
 func newLogoutFunc(receivers map[directory.ApplicationID]*receiver) func(context.Context, *directory.Message) error {
 	return func(ctx context.Context, m *directory.Message) error {
 		form := url.Values{"sid": {m.Detail}}.Encode()
@@ -86,7 +86,7 @@ func newLogoutFunc(receivers map[directory.ApplicationID]*receiver) func(context
 	}
 }
 
-// newOutbox returns the job of one node, without the scheduler around it.
+// newOutbox returns one node's outbox without a scheduler. If configure is not nil, it may modify the dependencies.
 func (w *testEnv) newOutbox(configure func(*Deps)) *outbox {
 	w.Helper()
 	deps := w.deps()
@@ -96,7 +96,7 @@ func (w *testEnv) newOutbox(configure func(*Deps)) *outbox {
 	return newOutbox(deps)
 }
 
-// runOutbox is one look and all that comes of it.
+// runOutbox runs the outbox once and waits for the deliveries that it starts.
 func (w *testEnv) runOutbox(o *outbox) {
 	w.Helper()
 	if err := o.run(w.Context()); err != nil {
@@ -115,7 +115,7 @@ func (w *testEnv) setBreakGlass(org directory.OrganizationID, root string, addre
 	}})
 }
 
-// newFastScheduler is a scheduler of messages that looks all the time.
+// newFastScheduler returns a scheduler that runs only the outbox job, at a very short interval.
 func newFastScheduler(deps Deps) *Scheduler {
 	c := New(deps)
 	c.jobs = c.jobs[:1]
@@ -123,7 +123,8 @@ func newFastScheduler(deps Deps) *Scheduler {
 	return c
 }
 
-// The addresses before a change hear of it, too, and each once; then the message is acknowledged.
+// Addresses that a change removes from the list are notified too. Each address gets one email, and then the message is
+// acknowledged.
 func TestOutbox_emailsEachRecipientOnce(t *testing.T) {
 	w := newTestEnv(t)
 	defer w.startMailServer()()
@@ -135,7 +136,7 @@ func TestOutbox_emailsEachRecipientOnce(t *testing.T) {
 		w.runOutbox(o)
 		w.Advance(time.Second)
 	}
-	// Once about the first list, to those of the present one, and once about the second, to those of the first as well.
+	// The first change is emailed to the current list. The second is emailed to the current list and the previous one.
 	w.checkRecipients("in the end", "ana@acme.example", "bo@acme.example", "bo@acme.example", "rosa@acme.example", "rosa@acme.example")
 	if w.pendingMessages() != 0 || len(o.deliveries) != 0 || w.ackCommands.Load() != 1 {
 		t.Errorf("%d messages wait, %d are remembered, %d commands acknowledged them", w.pendingMessages(), len(o.deliveries), w.ackCommands.Load())
@@ -145,7 +146,8 @@ func TestOutbox_emailsEachRecipientOnce(t *testing.T) {
 	}
 }
 
-// Somebody who may sign in here from now on is mailed how, until the mail is taken; one who may not any more is not.
+// The enrollment email for a new local sign-in address is retried until it is accepted. It is dropped if the address is
+// no longer eligible.
 func TestOutbox_retriesEnrollmentEmailWhileEligible(t *testing.T) {
 	w := newTestEnv(t)
 	defer w.startMailServer()()
@@ -166,7 +168,8 @@ func TestOutbox_retriesEnrollmentEmailWhileEligible(t *testing.T) {
 	}
 }
 
-// The root user's address before is told which change it may take back, as long as it may.
+// The root user's previous address is notified of the change that it can undo. The message is dropped once the change
+// cannot be undone.
 func TestOutbox_notifiesPreviousRootAddress(t *testing.T) {
 	w := newTestEnv(t)
 	defer w.startMailServer()()
@@ -187,7 +190,8 @@ func TestOutbox_notifiesPreviousRootAddress(t *testing.T) {
 	}
 }
 
-// Without the means, or with nobody to tell, messages are counted and acknowledged, in commands of a bounded size.
+// Messages that have no sender or no recipient are counted as not sent, and are acknowledged in batches of limited
+// size.
 func TestOutbox_acknowledgesUndeliverableMessages(t *testing.T) {
 	w := newTestEnv(t)
 	w.createOrganization("acme", "")
@@ -199,7 +203,7 @@ func TestOutbox_acknowledgesUndeliverableMessages(t *testing.T) {
 	w.address = "127.0.0.1:1"
 	o := w.newOutbox(func(d *Deps) { d.Mailer = nil })
 	eventually(t, "all are acknowledged", func() bool { w.runOutbox(o); return w.pendingMessages() == 0 })
-	if w.ackCommands.Load() != 3 { // each new list comes with a mail to its new address
+	if w.ackCommands.Load() != 3 { // each list change also queues an email to the new address
 		t.Errorf("%d commands acknowledged %d messages", w.ackCommands.Load(), 2*(command.MaxMessageIDs+1)+1)
 	}
 	lists := counterValue(t, o.Metrics.messages.WithLabelValues("break_glass_list", outcomeNotSent))
@@ -250,7 +254,7 @@ func TestOutbox_newLeaderRedeliversUnacknowledgedMessages(t *testing.T) {
 	running.Wait()
 }
 
-// An application that never answers holds up neither the others nor the mails, and lets the node stop.
+// An application that never responds does not delay other applications, emails or the shutdown of the node.
 func TestOutbox_slowReceiverDoesNotBlockOthers(t *testing.T) {
 	w := newTestEnv(t)
 	defer w.startMailServer()()
@@ -277,7 +281,8 @@ func TestOutbox_slowReceiverDoesNotBlockOthers(t *testing.T) {
 	close(slow.stuck)
 }
 
-// A receiver that fails is asked less and less, whatever waits for it, and gets all of it when it is back.
+// A failing receiver is retried with exponential backoff, regardless of how many messages are pending. It gets all of
+// them when it recovers.
 func TestOutbox_backsOffFromFailingReceiver(t *testing.T) {
 	w := newTestEnv(t)
 	w.address = "127.0.0.1:1"
@@ -294,7 +299,7 @@ func TestOutbox_backsOffFromFailingReceiver(t *testing.T) {
 		w.runOutbox(o)
 		w.Advance(time.Second)
 	}
-	// At once (as many as a queue is wide), after 1, 2, 4 … 512 s, and then every ten minutes.
+	// There are queueWorkers immediate requests, then one after 1, 2, 4 … 512 seconds, and then one every ten minutes.
 	if n := shop.requests.Load(); n < 12 || n > 25 {
 		t.Errorf("asked %d times in an hour", n)
 	}
@@ -315,7 +320,7 @@ func TestOutbox_backsOffFromFailingReceiver(t *testing.T) {
 	}
 }
 
-// A mail server that is down loses nothing; nothing personal is in the log.
+// No email is lost while the mail server is down, and the log contains no personal data.
 func TestOutbox_deliversAfterMailServerOutage(t *testing.T) {
 	w := newTestEnv(t)
 	stop := w.startMailServer()
@@ -341,7 +346,7 @@ func TestOutbox_deliversAfterMailServerOutage(t *testing.T) {
 	}
 }
 
-// An address that is refused keeps neither another address nor another message waiting, and is given up after two days.
+// A rejected address does not delay other addresses or messages, and is abandoned after two days.
 func TestOutbox_givesUpOnRejectedAddressAfterTwoDays(t *testing.T) {
 	w := newTestEnv(t)
 	refused := 0
@@ -369,7 +374,7 @@ func TestOutbox_givesUpOnRejectedAddressAfterTwoDays(t *testing.T) {
 		w.Advance(5 * time.Minute)
 	}
 	w.checkRecipients("beside a refused address", "rosa@acme.example")
-	if refused != 7 || w.pendingMessages() != 0 { // at once, after 1, 2, 4, 8 and 16 hours more, and at the end
+	if refused != 7 || w.pendingMessages() != 0 { // immediately, after delays of 1, 2, 4, 8 and 16 hours, and just before expiry
 		t.Errorf("tried %d times, %d messages wait", refused, w.pendingMessages())
 	}
 	if n := counterValue(t, o.Metrics.messages.WithLabelValues("break_glass_list", outcomeGivenUp)); n != 1 {
@@ -380,7 +385,7 @@ func TestOutbox_givesUpOnRejectedAddressAfterTwoDays(t *testing.T) {
 	}
 }
 
-// A receiver on which the delivery panics is one that fails.
+// A panic during delivery is treated as a failure of the receiver.
 func TestOutbox_retriesAfterPanic(t *testing.T) {
 	w := newTestEnv(t)
 	w.address = "127.0.0.1:1"

@@ -8,8 +8,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// expirySweeper writes a ledger entry if there is no other traffic: expired records are swept with the next entry, and only then do
-// applications get their events.
+// expirySweeper writes an empty ledger entry if records have expired and there is no other traffic. The ledger removes
+// expired records only when it applies an entry, and applications do not get the corresponding events until then.
 type expirySweeper struct{ Deps }
 
 func (o expirySweeper) run(ctx context.Context) error {

@@ -8,7 +8,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-// Applications hear that a role has ended although nothing else happens in the region, and nothing is written when nothing has ended.
+// An expired role produces an event even if the region is otherwise idle. No entry is written if nothing has expired.
 func TestExpirySweeper_writesEntryOnlyAfterExpiry(t *testing.T) {
 	w := newTestEnv(t)
 	defer w.startMailServer()()

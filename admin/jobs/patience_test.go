@@ -14,7 +14,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// greylist has the mail sink put one address off until a moment. It counts how often one is asked for that is not there.
+// greylist makes the mail sink defer one address until the given time, and reject gone@acme.example as unknown. It
+// returns a counter of the attempts for the unknown address.
 func (w *testEnv) greylist(address string, until time.Time) (unknown *atomic.Int64) {
 	unknown = new(atomic.Int64)
 	w.sink.Reject = func(to string) *smtp.SMTPError {
@@ -30,8 +31,8 @@ func (w *testEnv) greylist(address string, until time.Time) (unknown *atomic.Int
 	return unknown
 }
 
-// An address that the mail server puts off gets its mail when it is taken, and keeps neither another address of the same message
-// nor another message waiting.
+// A deferred address gets its email once the mail server accepts it. It does not delay other recipients of the message
+// or other messages.
 func TestOutbox_retriesGreylistedAddress(t *testing.T) {
 	w := newTestEnv(t)
 	unknown := w.greylist("ana@acme.example", w.Now().Add(5*time.Minute))
@@ -53,7 +54,7 @@ func TestOutbox_retriesGreylistedAddress(t *testing.T) {
 	}
 }
 
-// Owners whose mail is put off hear of failures when it is taken, and the others at once.
+// An owner whose email is deferred is notified once the mail server accepts it. Other owners are notified immediately.
 func TestFailureNotifier_retriesGreylistedAddress(t *testing.T) {
 	w := newTestEnv(t)
 	w.greylist("rosa@acme.example", w.Now().Add(5*time.Minute))
@@ -74,7 +75,8 @@ func TestFailureNotifier_retriesGreylistedAddress(t *testing.T) {
 	w.checkRecipients("after the greylisting", "bo@beta.example", "rosa@acme.example")
 }
 
-// startDisconnectingServer is a mail server that takes each letter and goes away without a word. It counts them.
+// startDisconnectingServer starts a mail server that reads each email and then disconnects without confirming it. It
+// returns the server's address and a counter of the emails.
 func startDisconnectingServer(t *testing.T) (address string, received *atomic.Int64) {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
@@ -110,7 +112,7 @@ func startDisconnectingServer(t *testing.T) (address string, received *atomic.In
 	return listener.Addr().String(), received
 }
 
-// Where the mail server does not say whether it took a notice, its reader gets it a few times at most, and not every few minutes.
+// If the mail server does not confirm an email, the email is resent only a few times a day, not every few minutes.
 func TestEmails_unconfirmedAreRarelyResent(t *testing.T) {
 	w := newTestEnv(t)
 	address, received := startDisconnectingServer(t)
@@ -124,13 +126,14 @@ func TestEmails_unconfirmedAreRarelyResent(t *testing.T) {
 		w.runOutbox(o)
 		w.runNotifier(f)
 	}
-	// Each at once and after 1, 2, 4 and 8 hours more.
+	// Each email is sent immediately and after delays of 1, 2, 4 and 8 hours.
 	if n := received.Load(); n != 3*5 {
 		t.Errorf("three mails were sent %d times in a day", n)
 	}
 }
 
-// Somebody who had too many set-up mails just now gets the next one later; the mail server is well.
+// If an address has received too many enrollment emails recently, the next one is delayed without backing off from the
+// mail server.
 func TestOutbox_delaysRateLimitedEnrollmentEmail(t *testing.T) {
 	err := directory.Errorf(directory.KindTooLarge, "email", "too many")
 	w := newTestEnv(t)

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// A quiet region does what tells nobody, and nothing else; once it is loud, it does all.
+// A job that sends data out of the region is skipped in quiet mode, and runs once quiet mode ends.
 func TestSkipIfQuiet(t *testing.T) {
 	var quiet atomic.Bool
 	quiet.Store(true)

@@ -13,7 +13,7 @@ import (
 
 var errBadRequest = directory.Errorf(directory.KindInvalid, "", "answered 400")
 
-// newLogoutOutbox returns an outbox whose logouts go to a function.
+// newLogoutOutbox returns an outbox that delivers logouts by calling logout.
 func (w *testEnv) newLogoutOutbox(logout func(sid string) error) *outbox {
 	w.address = "127.0.0.1:1" // never dialed
 	return w.newOutbox(func(d *Deps) {
@@ -56,7 +56,8 @@ func TestOutbox_rejectedLogoutIsRetriedForTwoDays(t *testing.T) {
 	}
 }
 
-// Retries of rejected logouts neither come before a new logout nor occupy all workers, even if the application is slow to reject them.
+// Retries of rejected logouts do not take priority over a new logout or occupy all workers, even if the application is
+// slow to reject them.
 func TestOutbox_rejectedLogoutsDoNotDelayNewOnes(t *testing.T) {
 	const many = 2000
 	w := newTestEnv(t)

@@ -10,8 +10,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// reminders records that client secrets expire soon, which creates the messages to their owners. If several reminders became due since
-// the last run, only one is sent.
+// reminders is the job that records in the ledger that a client secret expires soon, which creates a message to the
+// owners. If several reminders have become due since the last run, only one is sent.
 type reminders struct{ Deps }
 
 func (r reminders) run(ctx context.Context) error {
@@ -27,11 +27,11 @@ func (r reminders) run(ctx context.Context) error {
 			continue
 		}
 		if !r.IsLeader() {
-			return nil // the new leader goes on
+			return nil // the new leader takes over
 		}
 		err := r.propose(ctx, connection.Organization, &command.RemindSecret{Connection: connection.ID, Stage: due})
 		switch directory.KindOf(err) {
-		case 0, directory.KindNotFound: // not found: the connection went meanwhile
+		case 0, directory.KindNotFound: // KindNotFound means that the connection was deleted in the meantime.
 		case directory.KindUnavailable, directory.KindExpired:
 			return fmt.Errorf("remind of an expiring secret: %w", err)
 		default:

@@ -11,7 +11,7 @@ import (
 
 const fullDay = 24 * time.Hour
 
-// runReminders is one run of the reminders and of what they cause.
+// runReminders runs the reminder job once and delivers the resulting messages.
 func (w *testEnv) runReminders(r reminders, o *outbox) {
 	w.Helper()
 	if err := r.run(w.Context()); err != nil {
@@ -21,7 +21,7 @@ func (w *testEnv) runReminders(r reminders, o *outbox) {
 	w.runOutbox(o)
 }
 
-// Owners are told 30, 14, 7 and 1 day before, once each, whichever node leads.
+// Owners are reminded exactly once each at 30, 14, 7 and 1 days before expiry, regardless of which node is the leader.
 func TestReminders_areSentOncePerStage(t *testing.T) {
 	w := newTestEnv(t)
 	defer w.startMailServer()()
@@ -52,7 +52,8 @@ func TestReminders_areSentOncePerStage(t *testing.T) {
 	}
 }
 
-// Overdue reminders become one mail; a new secret restarts them, and a disabled connection gets none.
+// Overdue reminders are combined into one email. A new secret restarts the reminders, and a disabled connection gets
+// none.
 func TestReminders_combinesOverdueStages(t *testing.T) {
 	w := newTestEnv(t)
 	defer w.startMailServer()()

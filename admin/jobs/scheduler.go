@@ -17,36 +17,40 @@ import (
 	"domicile/mail"
 )
 
-// Deps is what the jobs need. All fields are required, unless their comment describes the zero value.
+// Deps holds the dependencies of the jobs. A field is required unless its comment describes the zero value.
 type Deps struct {
 	Viewer    state.Viewer
 	Proposer  command.Proposer
-	IsLeader  func() bool  // whether this node leads its region now; must not block
-	Quiet     func() bool  // whether nothing may leave the region, because it was restored; must not block; nil: never
-	Mailer    *mail.Sender // nil: no mail is sent
-	Operators []string     // addresses of the reviewers of connection requests; none: no mail about new requests
+	IsLeader  func() bool  // reports whether this node is currently the leader; must not block
+	Quiet     func() bool  // reports whether the region is in quiet mode after a restore; must not block; nil means never
+	Mailer    *mail.Sender // nil if email is disabled
+	Operators []string     // email addresses of the reviewers of connection requests; if empty, new requests are not emailed
 	Region    directory.Region
-	Language  *ui.Language // of the mails
+	Language  *ui.Language // language of the emails
 	Now       func() time.Time
 	Logger    *slog.Logger
 	Metrics   *Metrics
 
-	// Logout tells an application that a session ended, see directory.MessageLogout; nil: none is told. An error of
-	// KindInvalid means that the application rejected this message only.
+	// Logout notifies an application that a session has ended (see directory.MessageLogout). A KindInvalid error means
+	// that the application rejected only this message. If Logout is nil, applications are not notified.
 	Logout func(context.Context, *directory.Message) error
-	// Setup mails a setup link to an address of an organization, see directory.MessageSetup; nil: no mail is sent.
+	// Setup emails a passkey enrollment link to an address in an organization (see directory.MessageSetup). If it is
+	// nil, no email is sent.
 	Setup func(ctx context.Context, organization directory.OrganizationID, address string) error
-	// Moved notifies the root user's previous address of the change, see directory.MessageRootEmailChanged; nil: no mail is sent.
+	// Moved notifies the root user's previous email address that the address was changed (see
+	// directory.MessageRootEmailChanged). If it is nil, no email is sent.
 	Moved func(ctx context.Context, organization directory.OrganizationID, seq uint64) error
-	// Webhooks delivers the event feed to webhooks; nil: disabled.
+	// Webhooks delivers the event feed to webhooks. If it is nil, the job is disabled.
 	Webhooks Webhooks
-	// Recheck verifies the domains that are due again; nil: disabled.
+	// Recheck reverifies the domains that are due for a check. If it is nil, the job is disabled.
 	Recheck func(context.Context) error
-	// Refresh fetches the providers' documents again before they expire; nil: disabled.
+	// Refresh refetches the identity providers' discovery documents and keys before they expire. If it is nil, the job
+	// is disabled.
 	Refresh func(context.Context) error
-	// Backup takes a backup if one is due; nil: none is taken by schedule.
+	// Backup takes a backup if one is due. If it is nil, scheduled backups are disabled.
 	Backup func(context.Context) error
-	// NewKey creates a signing key for a use whose newest key is expect; nil: disabled.
+	// NewKey creates a signing key for the given use. The expect argument is the ID of the newest existing key for that
+	// use. If NewKey is nil, the job is disabled.
 	NewKey func(use directory.KeyUse, expect string) (*command.PutSigningKey, error)
 }
 
@@ -54,21 +58,22 @@ type Deps struct {
 type Scheduler struct {
 	Deps
 	jobs []job
-	poll time.Duration // the longest pause between checks whether this node leads
+	poll time.Duration // maximum time between leadership checks
 }
 
-// job is a task that the leader runs periodically, and at once when it becomes leader or the region's level rises.
+// job is a task that the leader runs periodically. It also runs immediately when the node becomes leader or the
+// region's level rises.
 type job struct {
 	name     string
-	interval time.Duration // a pause in between, give or take a tenth
+	interval time.Duration // time between runs, with 10% jitter
 	run      func(context.Context) error
-	wait     func() // waits for work that the runs started, after their context has ended; nil: they start none
+	wait     func() // waits for background work that run started, after its context is canceled; may be nil
 }
 
-// jobPollInterval is the pause between runs of a job that polls for work.
+// jobPollInterval is the time between runs of a job that polls for work.
 const jobPollInterval = 10 * time.Second
 
-// New makes the scheduler; nothing runs before Run.
+// New returns a scheduler. No job runs until Run is called.
 func New(deps Deps) *Scheduler {
 	s := &Scheduler{Deps: deps, poll: time.Second}
 	outbox, failures := newOutbox(deps), failureNotifier{Deps: deps}
@@ -93,9 +98,10 @@ func New(deps Deps) *Scheduler {
 	return s
 }
 
-// Webhooks sends events to the addresses that want them.
+// Webhooks delivers events to the webhooks that subscribe to them.
 type Webhooks interface {
-	// Run starts a sender for each webhook that has none. They run while this node leads and ctx lasts.
+	// Run starts a sender for each webhook that does not have one. The senders run until this node loses leadership or
+	// ctx is canceled.
 	Run(ctx context.Context, isLeader func() bool) error
 	// Wait waits for the senders that Run started.
 	Wait()
@@ -109,7 +115,7 @@ func webhooksJob(deps Deps) job {
 	return job{"webhooks", time.Second, deps.skipIfQuiet(run), deps.Webhooks.Wait}
 }
 
-// skipIfQuiet skips a job that sends data out of the region while the region is quiet.
+// skipIfQuiet wraps a job that sends data out of the region, so that the job does nothing in quiet mode.
 func (d *Deps) skipIfQuiet(run func(context.Context) error) func(context.Context) error {
 	return func(ctx context.Context) error {
 		if d.Quiet != nil && d.Quiet() {
@@ -119,7 +125,7 @@ func (d *Deps) skipIfQuiet(run func(context.Context) error) func(context.Context
 	}
 }
 
-// Run runs each job on its own schedule until ctx ends, and waits for running jobs.
+// Run runs each job on its own schedule until ctx is canceled, and then waits for running jobs to finish.
 func (s *Scheduler) Run(ctx context.Context) {
 	var wg sync.WaitGroup
 	for _, j := range s.jobs {
@@ -138,8 +144,8 @@ func (s *Scheduler) runLoop(ctx context.Context, j job) {
 	slept := seal.Jitter(pause)
 	timer := time.NewTimer(slept)
 	defer timer.Stop()
-	var remaining time.Duration // until the next run; none for a node that begins to lead
-	var lastLevel uint64        // the level of the last run
+	var remaining time.Duration // time until the next run; zero for a new leader
+	var lastLevel uint64        // ledger level at the last run
 	for {
 		select {
 		case <-ctx.Done():
@@ -152,15 +158,15 @@ func (s *Scheduler) runLoop(ctx context.Context, j job) {
 		} else if level := s.level(ctx); level > 0 && (remaining <= 0 || level > lastLevel) {
 			lastLevel = max(lastLevel, level)
 			s.runOnce(ctx, j)
-			remaining = seal.Jitter(j.interval) - pause/2 // the nearest poll counts
+			remaining = seal.Jitter(j.interval) - pause/2 // rounds to the nearest poll
 		}
 		slept = seal.Jitter(pause)
 		timer.Reset(slept)
 	}
 }
 
-// level returns the region's level as this node knows it; 0 if it is unknown. Work that a job skipped because the level was too low, as
-// in a region's first moments, is done once it has risen.
+// level returns the region's level from this node's local view, or 0 if it is unknown. Jobs run again when the level
+// rises, to catch up on work that they skipped while it was too low, for example in a new region.
 func (s *Scheduler) level(ctx context.Context) uint64 {
 	view, err := s.Viewer.View(ctx, state.Local())
 	if err != nil {
@@ -169,7 +175,7 @@ func (s *Scheduler) level(ctx context.Context) uint64 {
 	return view.Level()
 }
 
-// runOnce runs a job. A failed job is retried at its next turn.
+// runOnce runs a job and records the result. A failed job is retried at its next scheduled run.
 func (s *Scheduler) runOnce(ctx context.Context, j job) {
 	err := runWithRecover(ctx, j.run)
 	s.Metrics.recordRun(j.name, err)
@@ -178,11 +184,11 @@ func (s *Scheduler) runOnce(ctx context.Context, j job) {
 	}
 }
 
-// runWithRecover turns a panic into an error: a broken job must not crash one leader after the other.
+// runWithRecover calls run and converts a panic into an error, so that a broken job cannot crash each leader in turn.
 func runWithRecover(ctx context.Context, run func(context.Context) error) (err error) {
 	defer func() {
 		if r := recover(); r != nil {
-			err = fmt.Errorf("panic of type %T\n%s", r, debug.Stack()) // its text could quote a person's data
+			err = fmt.Errorf("panic of type %T\n%s", r, debug.Stack()) // the panic value is omitted because it may contain personal data
 		}
 	}()
 	return run(ctx)
@@ -191,7 +197,7 @@ func runWithRecover(ctx context.Context, run func(context.Context) error) (err e
 // jobsActor is the actor of the scheduler's commands.
 const jobsActor = "jobs"
 
-// propose puts a command of the scheduler through the log; no organization for the region's own.
+// propose proposes a command on behalf of the scheduler. org is empty for commands that apply to the whole region.
 func (d *Deps) propose(ctx context.Context, org directory.OrganizationID, p command.Payload) error {
 	_, err := d.Proposer.Propose(ctx, command.Command{Organization: org, Actor: jobsActor, Payload: p})
 	return err
@@ -199,7 +205,8 @@ func (d *Deps) propose(ctx context.Context, org directory.OrganizationID, p comm
 
 func (d *Deps) composer() composer { return composer{d.Region, d.Operators, d.Language} }
 
-// sendEmail hands one letter to the mail server and counts it; the errors are those of mail.Sender.Send.
+// sendEmail submits one email to the mail server and records the outcome in the metrics. It returns the error from
+// mail.Sender.Send.
 func (d *Deps) sendEmail(ctx context.Context, kind string, email mail.Message) error {
 	err := d.Mailer.Send(ctx, email)
 	d.Metrics.recordEmail(kind, emailOutcome(err))

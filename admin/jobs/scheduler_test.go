@@ -14,7 +14,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// eventually polls until ok, for at most ten seconds.
+// eventually polls until ok returns true, and fails the test after ten seconds.
 func eventually(t *testing.T, what string, ok func() bool) {
 	t.Helper()
 	for deadline := time.Now().Add(10 * time.Second); !ok(); time.Sleep(time.Millisecond) {
@@ -24,7 +24,7 @@ func eventually(t *testing.T, what string, ok func() bool) {
 	}
 }
 
-// Jobs run while this node leads, each in its own time: neither one that hangs nor one that panics holds up another.
+// Jobs run independently on the leader. A job that hangs or panics does not block the others.
 func TestScheduler_runsJobsIndependently(t *testing.T) {
 	var leads, hangs atomic.Bool
 	var good atomic.Int64
@@ -74,7 +74,7 @@ func TestScheduler_followerRunsNoJobs(t *testing.T) {
 	}
 }
 
-// A node that begins to lead does everything at once, whatever the pauses, and again when it leads again.
+// Each time a node becomes leader, it runs all jobs immediately, regardless of their intervals.
 func TestScheduler_newLeaderRunsJobsImmediately(t *testing.T) {
 	var leads atomic.Bool
 	var ran, waited, checks atomic.Int64

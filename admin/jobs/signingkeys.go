@@ -11,8 +11,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// signingKeys creates a signing key if there is none, or if the newest is old. If several are created for the same rotation, the ledger
-// accepts one.
+// signingKeys is the job that creates a signing key if none exists or the newest is due for rotation. If several
+// leaders create a key for the same rotation, the ledger accepts only one.
 type signingKeys struct{ Deps }
 
 func (k signingKeys) run(ctx context.Context) error {
@@ -23,7 +23,7 @@ func (k signingKeys) run(ctx context.Context) error {
 	var errs []error
 	for _, use := range directory.KeyUses() {
 		newest, due := rotationDue(view.SigningKeys(use), k.Now())
-		if !due || view.Level() < command.KeyUseLevel(use) { // members of an older release could not apply it
+		if !due || view.Level() < command.KeyUseLevel(use) { // nodes on an older release could not apply the command
 			continue
 		}
 		if err := k.createKey(ctx, use, newest); err != nil {
@@ -33,7 +33,8 @@ func (k signingKeys) run(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// rotationDue reports whether a new key is due, and returns the id of the newest. Keys are sorted oldest first.
+// rotationDue returns the ID of the newest key and reports whether a new key is needed. The keys must be sorted oldest
+// first.
 func rotationDue(keys []*directory.SigningKey, now time.Time) (newest string, due bool) {
 	if len(keys) == 0 {
 		return "", true
@@ -49,7 +50,7 @@ func (k signingKeys) createKey(ctx context.Context, use directory.KeyUse, newest
 	}
 	err = k.propose(ctx, "", key)
 	if directory.KindOf(err) == directory.KindStale {
-		return nil // another leader was first
+		return nil // another leader created the key first
 	}
 	return err
 }

@@ -12,7 +12,7 @@ import (
 	"domicile/internal/seal"
 )
 
-// newSigningKeysJob returns the job with a maker that counts what it made.
+// newSigningKeysJob returns a signing key job that increments *created for each key that it creates.
 func (w *testEnv) newSigningKeysJob(created *int) signingKeys {
 	w.Helper()
 	w.address = "127.0.0.1:1"
@@ -28,7 +28,7 @@ func (w *testEnv) newSigningKeysJob(created *int) signingKeys {
 
 func (w *testEnv) keyCount(use directory.KeyUse) int { return len(w.FSM.View().SigningKeys(use)) }
 
-// Each use has a key at once, and another one whenever the newest is old.
+// A key is created immediately for each use, and again whenever the newest key is due for rotation.
 func TestSigningKeys_areCreatedAndRotated(t *testing.T) {
 	w := newTestEnv(t)
 	created := 0
@@ -53,7 +53,7 @@ func TestSigningKeys_areCreatedAndRotated(t *testing.T) {
 	}
 }
 
-// Where another leader was first its key is the one, and nothing failed.
+// If another leader creates a key first, that key is kept and the job succeeds.
 func TestSigningKeys_keepsKeyOfOtherLeader(t *testing.T) {
 	w := newTestEnv(t)
 	created := 0
@@ -74,7 +74,7 @@ func TestSigningKeys_keepsKeyOfOtherLeader(t *testing.T) {
 	}
 }
 
-// A failure for one use does not delay the other, and is reported.
+// A failure for one key use is reported and does not delay the other uses.
 func TestSigningKeys_continuesAfterFailure(t *testing.T) {
 	w := newTestEnv(t)
 	created := 0
@@ -91,7 +91,7 @@ func TestSigningKeys_continuesAfterFailure(t *testing.T) {
 	}
 }
 
-// A region with members of an older release has no keys yet.
+// A key is not created while the region has nodes whose release does not support its use.
 func TestSigningKeys_waitForRequiredLevel(t *testing.T) {
 	w := newTestEnv(t)
 	w.resetLedger(1)
@@ -106,7 +106,7 @@ func TestSigningKeys_waitForRequiredLevel(t *testing.T) {
 	}
 }
 
-// A new region has its keys as soon as it may, and not at the next turn.
+// A new region gets its keys as soon as its level allows, without waiting for the next scheduled run.
 func TestSigningKeys_areCreatedWhenLevelRises(t *testing.T) {
 	w := newTestEnv(t)
 	w.resetLedger(1)

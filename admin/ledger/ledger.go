@@ -11,26 +11,27 @@ import (
 	"domicile/internal/telemetry"
 )
 
-// Ledger is the ledger as services reach it.
+// Ledger is the client that services use to read and change the ledger.
 type Ledger struct {
 	Proposer command.Proposer
 	Viewer   state.Viewer
-	Try      Try // needed for previews, and for callers who may not change owners
+	Try      Try // required for previews, and for callers who may not change owners
 }
 
-// Try applies a command to a throw-away copy of a view (fsm.DryRun).
+// Try applies a command to a temporary copy of a view. See fsm.DryRun.
 type Try = func(*state.View, command.Command) (command.Result, *state.View)
 
-// maxAttempts limits the retries of a change that conflicts with a concurrent one.
+// maxAttempts limits the attempts of a change that conflicts with concurrent changes.
 const maxAttempts = 5
 
-// Organization returns an organization's data as of every write acknowledged before the call.
+// Organization returns the operation's organization. The data includes every write that was acknowledged before the
+// call.
 func (l Ledger) Organization(ctx context.Context, call api.Call) (*state.Organization, error) {
 	_, o, err := l.Read(ctx, call)
 	return o, err
 }
 
-// Read is Organization with the view that the organization is part of.
+// Read is like Organization, but also returns the view that contains the organization.
 func (l Ledger) Read(ctx context.Context, call api.Call) (*state.View, *state.Organization, error) {
 	view, err := l.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
@@ -40,7 +41,7 @@ func (l Ledger) Read(ctx context.Context, call api.Call) (*state.View, *state.Or
 	return view, o, err
 }
 
-// WithOrganization makes the method of an operation from a function that gets the operation's organization.
+// WithOrganization returns an API method that looks up the operation's organization and passes it to run.
 func WithOrganization[I, O any](l Ledger, run func(context.Context, api.Call, *state.Organization, I) (O, error)) api.Method[I, O] {
 	return func(ctx context.Context, call api.Call, in I) (out O, err error) {
 		o, err := l.Organization(ctx, call)
@@ -51,7 +52,7 @@ func WithOrganization[I, O any](l Ledger, run func(context.Context, api.Call, *s
 	}
 }
 
-// FindOrganization finds the organization that an operation is about.
+// FindOrganization returns the operation's organization, or an error if it does not exist or has moved.
 func FindOrganization(view *state.View, call api.Call) (*state.Organization, error) {
 	id := directory.OrganizationID(call.Organization)
 	if o, ok := view.Organization(id); ok {
@@ -63,42 +64,44 @@ func FindOrganization(view *state.View, call api.Call) (*state.Organization, err
 	return nil, OrganizationNotFound(id)
 }
 
-// FindMoved finds an organization that has left, as far as this node knows: see state.View.Left.
+// FindMoved returns the move of an organization that has moved out of this cluster, according to this node's local
+// view. See state.View.Left.
 func (l Ledger) FindMoved(ctx context.Context, name string) (*directory.Move, bool) {
 	if name == "" {
 		return nil, false
 	}
 	view, err := l.Viewer.View(ctx, state.Local())
 	if err != nil {
-		return nil, false // the request's next step fails in the same way
+		return nil, false // the next step of the request will fail with the same error
 	}
 	return view.MovedOrganization(name)
 }
 
-// newCommand returns a caller's command. Every operation passes through here, so none has to check whether it touches an owner.
+// newCommand builds a command on behalf of the caller. It sets ProtectOwners centrally, so that operations do not have
+// to check whether they affect an owner.
 func newCommand(call api.Call, p command.Payload) command.Command {
 	return command.Command{Organization: directory.OrganizationID(call.Organization), Actor: call.Actor, ProtectOwners: !call.CanChangeOwners(), Payload: p}
 }
 
-// Propose puts a change through the log; a refusal of the ledger is an error.
+// Propose proposes a change on behalf of the caller. It returns an error if the ledger rejects the change.
 func (l Ledger) Propose(ctx context.Context, call api.Call, p command.Payload) (command.Result, error) {
 	return l.ProposeCommand(ctx, newCommand(call, p))
 }
 
-// ProposeWithSyncNote is Propose for a change that also appears in the organization's sync log.
+// ProposeWithSyncNote is like Propose, but also records the change in the organization's sync log.
 func (l Ledger) ProposeWithSyncNote(ctx context.Context, call api.Call, method directory.SyncMethod, p command.Payload) (command.Result, error) {
 	c := newCommand(call, p)
 	c.Note = &directory.SyncNote{Method: method, Request: telemetry.RequestID(ctx)}
 	return l.ProposeCommand(ctx, c)
 }
 
-// Preview returns the view that Propose would lead to, or the refusal that it would get. It changes nothing.
+// Preview returns the view or the error that Propose would produce, without changing the ledger.
 func (l Ledger) Preview(view *state.View, call api.Call, p command.Payload) (*state.View, error) {
 	result, after := l.Try(view, newCommand(call, p))
 	return after, result.Err()
 }
 
-// ProposeCommand is Propose for a whole command.
+// ProposeCommand is like Propose, but takes a complete command.
 func (l Ledger) ProposeCommand(ctx context.Context, c command.Command) (command.Result, error) {
 	if c.ProtectOwners {
 		if err := l.protectOwnersBelowLevelTen(ctx, &c); err != nil {
@@ -112,7 +115,8 @@ func (l Ledger) ProposeCommand(ctx context.Context, c command.Command) (command.
 	return result, result.Err()
 }
 
-// protectOwnersBelowLevelTen runs the ledger's check on a copy while the log cannot carry the request for it, and then drops the request.
+// protectOwnersBelowLevelTen enforces c.ProtectOwners below level 10, where the log cannot store that flag. It runs the
+// ledger's check on a copy of the view and then clears the flag.
 func (l Ledger) protectOwnersBelowLevelTen(ctx context.Context, c *command.Command) error {
 	view, err := l.Viewer.View(ctx, state.Local())
 	if err == nil && view.Level() >= command.TenthLevel {
@@ -126,7 +130,8 @@ func (l Ledger) protectOwnersBelowLevelTen(ctx context.Context, c *command.Comma
 	return result.Err()
 }
 
-// RetryIfStale retries change on a fresh view while it fails because its view was stale.
+// RetryIfStale calls change until it returns something other than a KindStale error, at most maxAttempts times. Each
+// call of change must read a fresh view.
 func RetryIfStale(change func() error) error {
 	var err error
 	for range maxAttempts {
@@ -137,7 +142,7 @@ func RetryIfStale(change func() error) error {
 	return directory.Unavailable(time.Second, err, "others are changing the same thing; try again")
 }
 
-// Change is RetryIfStale for a change that begins with Read.
+// Change calls change with the result of Read, and retries both steps as RetryIfStale does.
 func (l Ledger) Change(ctx context.Context, call api.Call, change func(*state.View, *state.Organization) error) error {
 	return RetryIfStale(func() error {
 		view, o, err := l.Read(ctx, call)
@@ -148,7 +153,7 @@ func (l Ledger) Change(ctx context.Context, call api.Call, change func(*state.Vi
 	})
 }
 
-// ApplyPatch returns present with the members that a patch names.
+// ApplyPatch returns current with the fields from the patch applied.
 func ApplyPatch[T any](patch api.Patch[T], current T) (T, error) {
 	next, err := patch.Apply(current)
 	if err != nil {
@@ -157,18 +162,20 @@ func ApplyPatch[T any](patch api.Patch[T], current T) (T, error) {
 	return next, nil
 }
 
-// OrganizationNotFound says that there is no such organization, or none that the caller may know of.
+// OrganizationNotFound returns the error for an organization that does not exist or that the caller is not allowed to
+// see.
 func OrganizationNotFound(id directory.OrganizationID) error {
 	return NotFound("organization", string(id))
 }
 
-// NotFound returns the error for a missing resource of a kind.
+// NotFound returns the error for a missing resource of the given kind.
 func NotFound(kind, id string) error {
-	const maxIDLen = 128 // bytes that are repeated
+	const maxIDLen = 128 // bytes of the ID that the error includes
 	return directory.Errorf(directory.KindNotFound, "", "there is no %s %q", kind, directory.Truncate(id, maxIDLen))
 }
 
-// RetryIfUnversioned is RetryIfStale where nobody said which version it is about; else the change has one try.
+// RetryIfUnversioned is like RetryIfStale if version is 0. If the caller specified an expected version, it calls change
+// only once.
 func RetryIfUnversioned(version uint64, change func() error) error {
 	if version != 0 {
 		return change()

@@ -9,13 +9,13 @@ import (
 
 type sharedViewKey struct{}
 
-// WithSharedView returns a context for work that runs several operations and writes nothing, as a page does. They share one confirmed view, so they
-// ask the leader once and show the same moment.
+// WithSharedView returns a context for read-only work that runs several operations, such as rendering a page. The
+// operations share one confirmed view, so they contact the leader only once and see consistent data.
 func WithSharedView(ctx context.Context) context.Context {
 	return context.WithValue(ctx, sharedViewKey{}, new(atomic.Pointer[state.View]))
 }
 
-// Viewer is a state.Viewer that heeds WithSharedView.
+// Viewer is a state.Viewer that honors WithSharedView.
 type Viewer struct{ state.Viewer }
 
 // View implements state.Viewer.

@@ -11,8 +11,8 @@ import (
 	"domicile/scim/schema"
 )
 
-// anonymize replaces personal data in the records of a copy for tests. It builds new records, so a field that is added later is not
-// copied by default.
+// anonymize replaces the personal data in the records of a test copy. It builds new records, so fields that are added
+// in the future are not copied by default.
 func anonymize(fork *state.State, o *state.Organization) {
 	org := o.Record()
 	fork.PutOrganization(&directory.Organization{
@@ -60,7 +60,8 @@ func anonymize(fork *state.State, o *state.Organization) {
 	}
 }
 
-// redactIfEmail keeps the name of a group or team, by which rules and people find it, unless it is that of a mailing list.
+// redactIfEmail returns replacement if the name of a group or team contains an email address, as the name of a mailing
+// list does. Other names are kept, because group mappings and users rely on them.
 func redactIfEmail(name, replacement string) string {
 	if strings.Contains(name, "@") {
 		return replacement

@@ -13,7 +13,7 @@ import (
 	"domicile/internal/api"
 )
 
-// outgoingArchive is an organization in transit.
+// outgoingArchive is an organization that is prepared for writing to an archive.
 type outgoingArchive struct {
 	view  *state.View
 	o     *state.Organization
@@ -21,7 +21,8 @@ type outgoingArchive struct {
 	index index
 }
 
-// createArchive writes to the audit logs before any byte leaves. The archive of a frozen organization is final.
+// createArchive returns a download of the organization's archive. It records the export in the audit logs before any
+// data is sent. The archive of a frozen organization is final.
 func (s *Service) createArchive(ctx context.Context, call api.Call, in api.ArchiveOrder) (api.Download, error) {
 	_, _, move, err := s.findMove(ctx, call)
 	if err != nil {
@@ -46,7 +47,7 @@ func (s *Service) createArchive(ctx context.Context, call api.Call, in api.Archi
 	}}, err
 }
 
-// prepareArchive prepares an organization for another cluster, in a copy of the ledger.
+// prepareArchive prepares an organization for another cluster, working on a copy of the ledger.
 func (s *Service) prepareArchive(ctx context.Context, call api.Call, note *command.NoteArchive) (*outgoingArchive, error) {
 	view, err := s.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
@@ -69,7 +70,7 @@ func (s *Service) prepareArchive(ctx context.Context, call api.Call, note *comma
 		if view.QuietSince() != 0 {
 			return nil, errQuiet
 		}
-		if move.State == directory.MoveFrozen { // its data does not change, however often it is written
+		if move.State == directory.MoveFrozen { // the data is the same no matter when the archive is written
 			c.index.Created = move.Modified.UTC()
 		}
 		c.scope, c.index.Frozen, c.index.Tasks = archiveScope(&s.Region, to), move.Frozen, manualTasks(view, live, &s.Region, to)
@@ -79,13 +80,13 @@ func (s *Service) prepareArchive(ctx context.Context, call api.Call, note *comma
 		}
 	}
 	c.view = fork.Publish()
-	if c.index.Frozen == 0 { // check the size while the response can still be an error; a frozen organization has no time for this
+	if c.index.Frozen == 0 { // Check the size while the response can still be an error. Skip this for a frozen organization to keep the downtime short.
 		_, err = Parts(c.view, o, c.scope, func(directory.PartID, []byte) error { return ctx.Err() })
 	}
 	return c, err
 }
 
-// archiveScope returns what keeps working after a move.
+// archiveScope returns the kinds of data that remain valid after a move between the given regions.
 func archiveScope(from, to *directory.Region) state.Scope {
 	switch {
 	case from.ID != to.ID:
@@ -96,10 +97,12 @@ func archiveScope(from, to *directory.Region) state.Scope {
 	return state.FullScope
 }
 
-// StaleCursor is a position in no feed, so a webhook at this position tells its receiver to read a snapshot.
+// StaleCursor is a position that exists in no feed. A webhook at this position instructs its receiver to read a
+// snapshot.
 var StaleCursor = directory.EventPosition{Ordinal: 1}
 
-// prepareWebhooks marks the webhooks that have missed no event. In another region they are paused: their receivers may be in this one.
+// prepareWebhooks resets the cursor of each webhook that is up to date, and sets the others to StaleCursor. The pause
+// argument is true for a move to another region, because the receivers may be located in this region.
 func prepareWebhooks(fork *state.State, o *state.Organization, pause bool) {
 	for _, webhook := range slices.Collect(fork.WebhooksOf(o.Record().ID)) {
 		next := *webhook
@@ -122,7 +125,7 @@ func (s *Service) decryptSecrets(view *state.View, o *state.Organization) (all [
 	return all, nil
 }
 
-// write sends the parts that the other cluster does not have, and the index.
+// write writes the parts that the destination does not have yet, followed by the index.
 func (c *outgoingArchive) write(lines *json.Encoder, send sender, have []string) error {
 	slices.Sort(have)
 	_, err := Parts(c.view, c.o, c.scope, func(id directory.PartID, content []byte) error {

@@ -76,7 +76,7 @@ func (s *Service) receiveArchive(ctx context.Context, call api.Call, in api.Impo
 	return result, err
 }
 
-// newArriveCommand makes the command of an index, with its secrets sealed for this cluster.
+// newArriveCommand builds the Arrive command for an archive index and encrypts the archive's secrets for this cluster.
 func (s *Service) newArriveCommand(id directory.OrganizationID, x *index, slug string) (*command.Arrive, error) {
 	from, err := s.parseDestination(x.From)
 	if err != nil || len(x.Parts)%len(directory.PartID{}) != 0 {
@@ -102,7 +102,8 @@ func (s *Service) newArriveCommand(id directory.OrganizationID, x *index, slug s
 
 const startOverHint = "to start over, unfreeze it in the old cluster and move it again"
 
-// checkImportable refuses an archive that this cluster cannot read yet, or that would bring back what was erased or revoked since.
+// checkImportable rejects an archive that this cluster cannot read yet, or that would restore data that has been erased
+// or revoked since the archive was created.
 func (s *Service) checkImportable(view *state.View, id directory.OrganizationID, x *index) error {
 	created := directory.Time(x.Created.UnixMicro())
 	o, exists := view.Organization(id)
@@ -111,7 +112,7 @@ func (s *Service) checkImportable(view *state.View, id directory.OrganizationID,
 		return conflict("the archive is from a newer release; upgrade this cluster first")
 	case exists:
 		return conflict("the organization exists here, as %s; if that is a test copy, delete it first", o.Record().Slug)
-	case x.Copy && tombstone.Arrived != 0 && created <= tombstone.Deleted: // The copy would replace what a restore of the original needs.
+	case x.Copy && tombstone.Arrived != 0 && created <= tombstone.Deleted: // The copy would overwrite the record that is needed to restore the original.
 		return conflict("the organization itself was deleted here after this copy was made; make a new copy")
 	case x.OfCopy && tombstone.Original && move.State != directory.MoveLeft:
 		return conflict("the organization itself was deleted here, and its test copy would prevent restoring it; use another cluster")
@@ -128,7 +129,8 @@ func (s *Service) checkImportable(view *state.View, id directory.OrganizationID,
 	return nil
 }
 
-// previewImport returns an organization as it would arrive. Anybody can encrypt for a cluster, so only archives that pass this check enter the log.
+// previewImport applies the command to a copy of the view and validates the resulting organization. Anyone can encrypt
+// an archive for a cluster, so only archives that pass this check may enter the log.
 func (s *Service) previewImport(view *state.View, c command.Command) (*state.Organization, error) {
 	result, after := s.Try(view, c)
 	if err := result.Err(); err != nil {

@@ -10,11 +10,12 @@ import (
 	"domicile/fsm/state"
 )
 
-// maxListedConflicts is the number of conflicting ids that an error lists.
+// maxListedConflicts is the maximum number of conflicting IDs that an error lists.
 const maxListedConflicts = 20
 
-// explainIDConflict replaces the ledger's refusal of an arrival if people were imported with the same id in both clusters. The ledger reports
-// that as a conflict of clients or credentials, and its texts cannot change.
+// explainIDConflict returns a clearer error if the ledger rejected an archive because users were imported with the same
+// ID in both clusters. The ledger reports this as a conflict of clients or credentials, and its error messages cannot
+// change. Other errors are returned unchanged.
 func explainIDConflict(view *state.View, c command.Command, refusal error) error {
 	p, ok := c.Payload.(*command.Arrive)
 	if !ok || directory.KindOf(refusal) != directory.KindConflict {

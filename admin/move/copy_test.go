@@ -9,7 +9,8 @@ import (
 	"domicile/internal/api"
 )
 
-// Its deletion would replace the record of the original's, without which a restore would bring back what was revoked or erased.
+// Deleting the copy would overwrite the original's tombstone. Without that tombstone, a restore would bring back
+// revoked or erased data.
 func TestCopy_doesNotReplaceItsDeletedOriginal(t *testing.T) {
 	one, two := newSourceCluster(t, 0), newCluster(t, "us", "two")
 	old := parseEnvelopes(one.writeArchive(api.ArchiveOrder{CopyFor: new(toAPIDestination(two.localCluster()))}))
@@ -31,7 +32,7 @@ func TestCopy_ofACopyDoesNotReplaceTheDeletedOriginal(t *testing.T) {
 	must(copyTo(home, staging))
 	home.log.MustApply(acme, &command.DeleteOrganization{})
 	wantError(t, "would prevent restoring it")(copyTo(staging, home))
-	for range 2 { // A deleted copy is no obstacle.
+	for range 2 { // A deleted copy does not block another copy.
 		must(copyTo(staging, development))
 		development.log.MustApply(acme, &command.DeleteOrganization{})
 	}

@@ -12,23 +12,25 @@ import (
 	"domicile/internal/seal"
 )
 
-// formatVersion is the version of envelopes and of what they hold. Released versions stay readable: see TestArchive_golden.
+// formatVersion is the version of envelopes and their content. Released versions must remain readable (see
+// TestArchive_golden).
 const formatVersion = 1
 
-// index is the last envelope of an archive.
+// index is the content of the last envelope in an archive.
 type index struct {
 	From    api.Destination `json:"from"`
 	Created time.Time       `json:"made"`
-	Level   uint64          `json:"level"`  // of the ledger, which decides the formats of records
-	Frozen  uint64          `json:"frozen"` // see directory.Move; 0: the archive is not final
+	Level   uint64          `json:"level"`  // ledger level, which determines the record formats
+	Frozen  uint64          `json:"frozen"` // see directory.Move; 0 if the archive is not final
 	Copy    bool            `json:"copy"`
-	OfCopy  bool            `json:"of_copy,omitempty"` // the source is a test copy itself
-	Parts   []byte          `json:"parts"`             // their ids, in order
+	OfCopy  bool            `json:"of_copy,omitempty"` // the source organization is itself a test copy
+	Parts   []byte          `json:"parts"`             // concatenated part IDs, in order
 	Secrets []secret        `json:"secrets"`
 	Tasks   []api.MoveTask  `json:"tasks"`
 }
 
-// secret is sent separately from the records, which keep their bytes, so a part changes only if its records do.
+// secret is a decrypted secret in the index. Secrets are sent separately and the records are left unmodified, so that a
+// part changes only when its records change.
 type secret struct {
 	Row    string `json:"row"`
 	Field  string `json:"field"`
@@ -36,7 +38,7 @@ type secret struct {
 	Text   string `json:"text"`
 }
 
-// receipt says that the organization of a final archive has arrived.
+// receipt confirms that the destination has imported a final archive.
 type receipt struct {
 	Frozen uint64 `json:"frozen"`
 	Slug   string `json:"slug"`
@@ -46,12 +48,12 @@ var encoding = base64.RawURLEncoding
 
 func clusterName(c *directory.Cluster) string { return c.Region.ID + "/" + c.ID }
 
-// associatedData is an envelope's clear text, which is also its associated data.
+// associatedData returns the envelope's unencrypted fields, which are authenticated as associated data.
 func associatedData(e *api.Envelope) []byte {
 	return fmt.Appendf(nil, "%d %q %q %q %q %q %q", e.Format, e.Kind, e.Organization, e.For, e.FromKey, e.ToKey, e.Part)
 }
 
-// sender makes envelopes about one organization for one cluster.
+// sender encrypts the envelopes of one organization for one destination cluster.
 type sender struct {
 	template api.Envelope
 	box      *seal.Box
@@ -74,7 +76,7 @@ func (s sender) sealJSON(kind string, value any) (*api.Envelope, error) {
 	return s.seal(kind, "", content), err
 }
 
-// open decrypts an envelope of a kind, or returns why this cluster cannot read it.
+// open decrypts an envelope of the given kind. The error explains why this cluster cannot read it.
 func (s *Service) open(e *api.Envelope, kind string) ([]byte, error) {
 	local := s.localCluster()
 	switch {

@@ -36,7 +36,7 @@ var (
 	none     api.None
 )
 
-// cluster is one side of a move.
+// cluster is the source or the destination of a move.
 type cluster struct {
 	*Service
 	t   *testing.T
@@ -58,7 +58,7 @@ func must[T any](value T, err error) T {
 	return value
 }
 
-// wantError returns what wants a call to fail with these words.
+// wantError returns a function that checks that a call failed with an error that contains substr.
 func wantError(t *testing.T, substr string) func(any, error) {
 	return func(_ any, err error) {
 		t.Helper()
@@ -75,7 +75,8 @@ func createUserCommand(id string) *command.CreateUser {
 	}}
 }
 
-// newSourceCluster is a cluster with an organization that has one of everything, and more people.
+// newSourceCluster returns a cluster whose organization has one resource of each kind, plus extraUsers additional
+// users.
 func newSourceCluster(t *testing.T, extraUsers int) *cluster {
 	c := newCluster(t, "us", "one")
 	sealed := func(row directory.SecretRow) seal.Sealed {
@@ -122,7 +123,7 @@ func (c *cluster) writeArchive(order api.ArchiveOrder) []byte {
 	return out.Bytes()
 }
 
-// finalArchive returns the final archive for another cluster.
+// finalArchive approves a move to another cluster, freezes the organization, and returns its final archive.
 func (c *cluster) finalArchive(to *cluster) []api.Envelope {
 	c.approveMove(to)
 	must(c.freeze(c.t.Context(), operator, none))
@@ -156,7 +157,7 @@ func (c *cluster) moveTo(to *cluster) api.Arrival {
 	return arrival
 }
 
-// describe says what of the organization works in a cluster.
+// describe summarizes the organization's data, credentials and secrets in the cluster, for comparison in tests.
 func (c *cluster) describe() string {
 	view := c.view()
 	o, ok := view.Organization(acme)
@@ -288,7 +289,8 @@ func TestMove_needsConsent(t *testing.T) {
 	wantError(t, "no move to")(us.consent(ctx, owner, api.MoveConsent{Region: "eu"}))
 }
 
-// No write is lost: there is none after the final archive, or its receipt is worthless.
+// No write is lost in a move. Writes are rejected after the final archive, and unfreezing the organization invalidates
+// the receipt for that archive.
 func TestMove_freezePreventsLostWrites(t *testing.T) {
 	ctx, one, two := t.Context(), newSourceCluster(t, 0), newCluster(t, "us", "two")
 	archive := one.finalArchive(two)
@@ -321,7 +323,8 @@ func TestMove_freezePreventsLostWrites(t *testing.T) {
 	}
 }
 
-// A cluster that never got its receipt cannot send its old data after the organization.
+// If the source cluster never got its receipt, it cannot send its stale data again after the organization has moved on
+// to a third cluster.
 func TestMove_rejectsStaleArchiveAfterSecondMove(t *testing.T) {
 	one, two, three := newSourceCluster(t, 0), newCluster(t, "us", "two"), newCluster(t, "us", "three")
 	must(two.importArchive(one.finalArchive(two)))
@@ -333,7 +336,7 @@ func TestMove_rejectsStaleArchiveAfterSecondMove(t *testing.T) {
 	}
 }
 
-// quietLedger sees a ledger as that of a restored region.
+// quietLedger makes a ledger appear to be in quiet mode, as in a restored region.
 type quietLedger struct{ *fsmtest.Ledger }
 
 func (d quietLedger) View(context.Context, state.Freshness) (*state.View, error) {
@@ -428,7 +431,8 @@ func TestCopy_containsNoRealData(t *testing.T) {
 
 var update = flag.Bool("update", false, "write the golden archive of the newest format and level, unless it is there")
 
-// Archives of every release arrive, also after a rotation of the key ring. That in testdata is made up for them.
+// Archives from every release can be imported, even after the key ring is rotated. The key ring in testdata was
+// generated only for these archives.
 func TestArchive_golden(t *testing.T) {
 	const ring = "testdata/keyring.json"
 	created := time.Date(2026, 12, 25, 0, 0, 0, 0, time.UTC)
@@ -456,14 +460,14 @@ func TestArchive_golden(t *testing.T) {
 	}
 }
 
-// Only a cluster's own, unchanged envelope opens.
+// A cluster can only open an unmodified envelope that was sealed for it.
 func FuzzEnvelope(f *testing.F) {
 	s := &Service{Keyring: must(seal.ParseKeyring(must(os.ReadFile("testdata/keyring.json")))), Identity: seal.Identity{Region: "us", Cluster: "two"}, Region: directory.Region{ID: "us"}}
 	good := must(s.newSender(acme, s.localCluster().Key, new(s.localCluster()))).seal(api.EnvelopePart, "id", []byte("content"))
 	f.Add(must(json.Marshal(good)))
 	f.Fuzz(func(t *testing.T, line []byte) {
 		var e api.Envelope
-		_ = json.Unmarshal(line, &e) // what was read until then counts
+		_ = json.Unmarshal(line, &e) // a partly decoded envelope is tested too
 		if content, err := s.open(&e, e.Kind); err == nil && (string(content) != "content" || !bytes.Equal(associatedData(&e), associatedData(good))) {
 			t.Errorf("%+v opens", e)
 		}

@@ -8,15 +8,16 @@ import (
 	"domicile/fsm/state"
 )
 
-// An archive is cut where a rolling hash of the last 64 bytes says so, not at fixed offsets. So a changed record changes the part that has it,
-// and all others keep their ids: a second archive sends only what changed, and an interrupted one only what is missing.
+// Archives are split into parts by content-defined chunking, with a rolling hash of the last 64 bytes. A changed record
+// therefore affects only the part that contains it, and all other parts keep their IDs. A second archive sends only the
+// changed parts, and an interrupted transfer sends only the missing ones.
 const (
 	minPartSize = 32 << 10
 	maxPartSize = 256 << 10
-	cutBits     = 15 // of the hash that are zero at a cut: once in 32 KiB
+	cutBits     = 15 // number of leading hash bits that are zero at a boundary, which happens once per 32 KiB on average
 )
 
-// gear has a random number for each byte.
+// gear maps each byte value to a pseudorandom number for the rolling hash.
 var gear = func() (table [256]uint64) {
 	for b := range table {
 		sum := sha256.Sum256([]byte{byte(b)})
@@ -25,7 +26,8 @@ var gear = func() (table [256]uint64) {
 	return table
 }()
 
-// Parts passes each part of an organization's archive to take, which must not keep the bytes, and returns their ids in order.
+// Parts splits an organization's archive into parts, calls emit for each, and returns the part IDs in order. The emit
+// function must not retain the bytes.
 func Parts(view *state.View, o *state.Organization, scope state.Scope, emit func(directory.PartID, []byte) error) ([]directory.PartID, error) {
 	c := chunker{emit: emit}
 	if err := view.Archive(&c, o, scope); err != nil {
@@ -40,7 +42,7 @@ type chunker struct {
 	ids  []directory.PartID
 	part []byte
 	hash uint64
-	size int // of all parts
+	size int // total bytes written
 }
 
 // Write implements io.Writer.

@@ -11,7 +11,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// Service is one cluster's side of moves. All fields are required. It is safe for concurrent use. Its errors are *directory.Error.
+// Service implements moves for one cluster, as source or destination. All fields are required. It is safe for
+// concurrent use, and its errors have the type *directory.Error.
 type Service struct {
 	ledger.Ledger
 	Keyring  *seal.Keyring
@@ -20,7 +21,7 @@ type Service struct {
 	Now      func() time.Time
 }
 
-// Operations lists the API operations that the service runs.
+// Operations returns the API operations that the service implements.
 func (s *Service) Operations() []api.Handler {
 	do := api.Do
 	return []api.Handler{
@@ -43,7 +44,7 @@ func toAPIDestination(c directory.Cluster) api.Destination {
 	return api.Destination{Region: c.Region.ID, Name: c.Region.Name, Cluster: c.ID, URL: c.Region.URL, LoginURL: c.Region.LoginURL, Key: c.Key}
 }
 
-// parseDestination validates the description of another cluster.
+// parseDestination validates the description of another cluster and converts it to a directory.Cluster.
 func (s *Service) parseDestination(d api.Destination) (directory.Cluster, error) {
 	c := directory.Cluster{Region: directory.Region{ID: d.Region, Name: d.Name, URL: d.URL, LoginURL: d.LoginURL}, ID: d.Cluster, Key: d.Key}
 	_, keyErr := s.Keyring.SharedBox(s.Identity, s.localCluster().Key, d.Key)
@@ -56,7 +57,7 @@ func (s *Service) parseDestination(d api.Destination) (directory.Cluster, error)
 	return c, nil
 }
 
-// hostOf returns the host of a web address, and nothing for other texts.
+// hostOf returns the host name of an HTTP or HTTPS URL, or "" for any other string.
 func hostOf(address string) string {
 	if u, err := url.Parse(address); err == nil && (u.Scheme == "https" || u.Scheme == "http") {
 		return u.Hostname()

@@ -11,7 +11,7 @@ import (
 	"domicile/internal/api"
 )
 
-// findMove returns the move of an organization that is here, or has left; o is nil then.
+// findMove returns the move of an organization that is in this cluster or has moved away. In the latter case, o is nil.
 func (s *Service) findMove(ctx context.Context, call api.Call) (view *state.View, o *state.Organization, move *directory.Move, err error) {
 	if view, err = s.Viewer.View(ctx, state.Confirmed()); err != nil {
 		return nil, nil, nil, err
@@ -40,8 +40,8 @@ func (s *Service) get(ctx context.Context, call api.Call, _ api.None) (api.MoveS
 	return status, nil
 }
 
-// transition advances a move to a state unless it is already there, so every request is idempotent. check may refuse the move in its current
-// state.
+// transition advances a move to the state p.To. It does nothing if the move is already in that state, so every request
+// is idempotent. The check function may reject the transition based on the current state.
 func (s *Service) transition(ctx context.Context, call api.Call, p command.StepMove, check func(*directory.Move) error) (api.MoveStatus, error) {
 	err := ledger.RetryIfStale(func() error {
 		_, _, move, err := s.findMove(ctx, call)
@@ -79,7 +79,7 @@ func (s *Service) consent(ctx context.Context, call api.Call, in api.MoveConsent
 	if err != nil {
 		return api.MoveStatus{}, err
 	}
-	// The operator can create keys that act as owners, so what counts is who is behind the key.
+	// The operator can create API keys that act as owners, so check who originally created the key.
 	origin := call.Actor
 	if key, ok := view.KeyOfActor(directory.OrganizationID(call.Organization), call.Actor); ok {
 		origin = view.CreatorsOf(key)[0]

@@ -8,7 +8,8 @@ import (
 	"domicile/internal/api"
 )
 
-// manualTasks lists the manual tasks of a move between clusters. Either cluster can compute them.
+// manualTasks returns the tasks that must be done manually for a move between clusters. Either cluster can compute
+// them.
 func manualTasks(view *state.View, o *state.Organization, from, to *directory.Region) (all []api.MoveTask) {
 	add := func(needed bool, assignee, description, value string) {
 		if needed {
@@ -17,7 +18,7 @@ func manualTasks(view *state.View, o *state.Organization, from, to *directory.Re
 	}
 	id, scope := o.Record().ID, archiveScope(from, to)
 	crossRegion, usesSCIM := scope&state.WithTokens == 0, o.Record().SCIM == directory.SCIMActive
-	arrived := view.Move(id).State == directory.MoveArrived // so its tokens and keys are new ones
+	arrived := view.Move(id).State == directory.MoveArrived // if so, its existing tokens and API keys were created after the move
 	for c := range o.Connections() {
 		add(from.RedirectURI(c) != to.RedirectURI(c), "owner", "Add this redirect URI at the identity provider. Without it, nobody can sign in.", to.RedirectURI(c))
 	}

@@ -9,14 +9,14 @@ import (
 	"domicile/internal/api"
 )
 
-// Bounds of the lists that have pages.
+// Page sizes of paginated lists.
 const (
 	defaultPageSize = 50
 	maxPageSize     = 200
 )
 
-// Parse returns how many rows a page has at most, and the position after which it begins; "" is the beginning. Errors:
-// KindInvalid.
+// Parse returns the requested page size and the position after which the page starts. The position is empty for the
+// first page. Invalid input results in a KindInvalid error.
 func Parse(p api.Paging) (size int, after string, err error) {
 	if p.PageSize < 0 || p.PageSize > maxPageSize {
 		return 0, "", directory.Errorf(directory.KindInvalid, "page_size", "%s must be 1 to %d", "page_size", maxPageSize)
@@ -28,7 +28,7 @@ func Parse(p api.Paging) (size int, after string, err error) {
 	return cmp.Or(p.PageSize, defaultPageSize), string(position), nil
 }
 
-// ParseNumber is Parse for rows that are ordered by a number; a position is FormatNumber of the last one.
+// ParseNumber is like Parse, but for rows that are ordered by a number. The position must come from FormatNumber.
 func ParseNumber(p api.Paging) (size int, after uint32, err error) {
 	size, position, err := Parse(p)
 	if err != nil || position == "" {
@@ -44,7 +44,8 @@ func ParseNumber(p api.Paging) (size int, after uint32, err error) {
 // FormatNumber formats the position of a row that is ordered by a number.
 func FormatNumber(n uint32) string { return directory.FormatPair(0, n) }
 
-// ParseNewestFirst is Parse for rows that have a seq and an ordinal; the beginning is after all of them.
+// ParseNewestFirst is like Parse, but for rows that are listed by descending seq and ordinal. The returned function
+// reports whether a row is older than the last row of the previous page. For the first page, it is always true.
 func ParseNewestFirst(p api.Paging) (size int, older func(seq uint64, ordinal uint32) bool, err error) {
 	size, after, err := Parse(p)
 	if err != nil || after == "" {
@@ -61,7 +62,8 @@ func InvalidToken() error {
 	return directory.Errorf(directory.KindInvalid, "page_token", "page_token must be the next_page_token of an earlier answer")
 }
 
-// Take returns the first size rows, and the token of the next page where there is one: the position of the last row.
+// Take returns the first size rows. If more rows follow, it also returns the token for the next page, which encodes the
+// position of the last returned row.
 func Take[T any](rows iter.Seq[T], size int, position func(T) string) (page []T, next api.NextPage) {
 	for row := range rows {
 		if len(page) == size {
@@ -73,7 +75,7 @@ func Take[T any](rows iter.Seq[T], size int, position func(T) string) (page []T,
 	return page, next
 }
 
-// NextAfter leads to the page that begins after a place.
+// NextAfter returns the token for the page that starts after position.
 func NextAfter(position string) api.NextPage {
 	return api.NextPage{NextPageToken: base64.RawURLEncoding.EncodeToString([]byte(position))}
 }

@@ -16,29 +16,31 @@ import (
 	"domicile/internal/seal"
 )
 
-// Bounds on guessing and on messages, which cost money. Both are counted in the ledger, for the whole region. A code has eight digits:
-// somebody who tries all day to confirm a number that is not theirs has a chance of 1 in 160,000.
+// These limits prevent guessing and cap the cost of text messages. Attempts and messages are counted in the ledger, so
+// the limits apply across the region. With eight-digit codes, an attacker who guesses for a whole day has a 1 in
+// 160,000 chance of confirming another person's number.
 const (
-	maxCodes    = 5 // to one person, within codeWindow
+	maxCodes    = 5 // per user within codeWindow
 	codeWindow  = time.Hour
-	maxAttempts = 5 // of one code
+	maxAttempts = 5 // per code
 
-	// CodeTTL is how long a code works.
+	// CodeTTL is how long a code is valid.
 	CodeTTL = 5 * time.Minute
-	// clockSkewMargin keeps a used code beyond its end, so that clocks that differ cannot revive it.
+	// clockSkewMargin is how long a used code is remembered after it expires, so that clock skew cannot make it valid
+	// again.
 	clockSkewMargin = 5 * time.Minute
-	// sendTimeout is how long a person waits for the message to be accepted.
+	// sendTimeout is how long a request waits for the Sender to accept a message.
 	sendTimeout = 8 * time.Second
 
 	codeDigits = 8
 )
 
-// challenge is a number that is being confirmed. It is stored only in the requesting browser, sealed, so that any node can continue
-// with it.
+// challenge is the state of a pending confirmation. It is encrypted and stored only in the user's browser, so any node
+// can complete the confirmation.
 type challenge struct {
 	ID      string `json:"id"`
 	Number  string `json:"number"`
-	Code    []byte `json:"code"` // its hash
+	Code    []byte `json:"code"` // hash of the code
 	Expires int64  `json:"exp"`
 }
 
@@ -46,7 +48,8 @@ func (c *challenge) hashCode(code string) directory.Hash {
 	return seal.HashToken("telephone code\x00" + c.ID + "\x00" + code)
 }
 
-// SendCode sends a code to the person's number that is not confirmed yet, and returns the challenge that Confirm needs, sealed.
+// SendCode sends a code to the user's unconfirmed phone number. It returns the encrypted challenge that must be passed
+// to Confirm.
 func (s *Service) SendCode(ctx context.Context, call api.Call) (sealed string, sent api.PhoneCode, err error) {
 	if s.Sender == nil {
 		return "", sent, directory.Errorf(directory.KindConflict, "", "this region cannot send codes to telephones: its operator has set up no way to")
@@ -82,8 +85,8 @@ func (s *Service) SendCode(ctx context.Context, call api.Call) (sealed string, s
 	return s.sealChallenge(call, &c), api.PhoneCode{Number: number, Expires: expires.UTC().Truncate(time.Second)}, nil
 }
 
-// formatMessage returns the message with a code. The organization's name is not in it, because its owner chooses that name and could send any text
-// to any telephone with it.
+// formatMessage returns the text of the message that contains code. It omits the organization's name, because owners
+// choose that name and could use it to send arbitrary text to any phone number.
 func (s *Service) formatMessage(code string) string {
 	return fmt.Sprintf("%s %s confirms this telephone number at %s. The code works for %d minutes. Give it to nobody.",
 		code[:codeDigits/2], code[codeDigits/2:], s.loginHost, int(CodeTTL.Minutes()))
@@ -106,7 +109,8 @@ func (s *Service) send(ctx context.Context, m Message) error {
 	return directory.Unavailable(time.Minute, nil, "the code could not be sent; try again in a minute")
 }
 
-// Confirm takes the code that came to the person's telephone, and the challenge of SendCode.
+// Confirm checks the code that the user entered against the challenge from SendCode, and marks the phone number as
+// confirmed.
 func (s *Service) Confirm(ctx context.Context, call api.Call, sealed string, in api.PhoneConfirmation) (api.OwnPhone, error) {
 	code := strings.Map(func(r rune) rune {
 		if r == ' ' || r == '-' || r == '\u00a0' || r == '\t' || r == '\n' || r == '\r' {
@@ -147,14 +151,14 @@ func (s *Service) Confirm(ctx context.Context, call api.Call, sealed string, in 
 	return s.Get(ctx, call)
 }
 
-// rateLimitError is the error for an exceeded limit: KindTooLarge, with the time after which to retry.
+// rateLimitError returns a KindTooLarge error that tells the caller when to retry.
 func rateLimitError(retryAfter time.Duration, format string, args ...any) error {
 	e := directory.Errorf(directory.KindTooLarge, "", format, args...)
 	e.RetryAfter = retryAfter
 	return e
 }
 
-// countAttempt counts one attempt in the ledger. The error is KindTooLarge if it exceeds the limit.
+// countAttempt records an attempt in the ledger. It returns a KindTooLarge error if the attempt exceeds the limit.
 func (s *Service) countAttempt(ctx context.Context, limit int, window time.Duration, parts ...string) error {
 	key := seal.HashToken("telephone\x00" + strings.Join(parts, "\x00"))
 	_, err := s.Propose(ctx, api.Call{Caller: api.Caller{Actor: "telephone"}}, &command.CountAttempt{
@@ -163,11 +167,12 @@ func (s *Service) countAttempt(ctx context.Context, limit int, window time.Durat
 	return err
 }
 
-// associatedData binds a challenge to its person, so that no other person can use it.
+// associatedData returns the authenticated data that binds a challenge to its user, so that no other user can use the
+// challenge.
 func associatedData(call api.Call) []byte { return []byte(call.Organization + "\x00" + call.User) }
 
 func (s *Service) sealChallenge(call api.Call, c *challenge) string {
-	plain, _ := json.Marshal(c) // texts and numbers always marshal
+	plain, _ := json.Marshal(c) // cannot fail for this struct
 	return s.box.SealText(plain, associatedData(call))
 }
 

@@ -1,3 +1,3 @@
-// Package phone lets signed-in people set their telephone number, and confirm it with a code.
-// It never signs anybody in, and never writes a number or a code into errors, logs or metrics.
+// Package phone lets signed-in users set their phone number and confirm it with a code. It never signs a user in, and
+// never includes a number or a code in errors, logs or metrics.
 package phone

@@ -16,36 +16,38 @@ import (
 	"domicile/internal/seal"
 )
 
-// Message is a text on its way to a telephone.
+// Message is a text message to be sent to a phone number.
 type Message struct {
-	ID   string `json:"id"` // of this message, however often it is tried
-	To   string `json:"to"` // in the form of ITU-T E.164
+	ID   string `json:"id"` // stays the same across retries
+	To   string `json:"to"` // in ITU-T E.164 format
 	Text string `json:"text"`
-	Code string `json:"code"` // that is in the text, for services that write their own
+	Code string `json:"code"` // the code in Text, for services that compose their own message
 }
 
-// Sender brings messages to telephones.
+// Sender delivers text messages.
 type Sender interface {
-	// Send returns once the message is accepted, or when ctx ends. The error is ErrInvalidNumber if a retry would not help.
+	// Send blocks until the message is accepted or ctx is done. It returns ErrInvalidNumber if the number cannot
+	// receive messages.
 	Send(ctx context.Context, m Message) error
 }
 
-// ErrInvalidNumber is a number to which nothing can be sent.
+// ErrInvalidNumber is returned if a phone number cannot receive text messages.
 var ErrInvalidNumber error = directory.Errorf(directory.KindInvalid, "number", "no message can be sent to this telephone number")
 
-// Deps is what a Service needs. All fields are required, unless their comment says otherwise.
+// Deps holds the dependencies of a Service. All fields are required unless noted otherwise.
 type Deps struct {
 	ledger.Ledger
 	Keyring  *seal.Keyring
-	Identity state.Identity   // region and cluster: bound into all that is sealed
-	Region   directory.Region // the text of a message names the host of its sign-in page
-	Sender   Sender           // nil: the region sends no codes
+	Identity state.Identity   // binds encrypted challenges to this region and cluster
+	Region   directory.Region // messages include the host of the region's sign-in page
+	Sender   Sender           // nil if the region cannot send codes
 	Now      func() time.Time
 	Logger   *slog.Logger
 	Registry prometheus.Registerer
 }
 
-// Service is safe for concurrent use. Its methods act on the person in api.Call.User; its errors are *directory.Error.
+// Service manages the phone number of the signed-in user who makes the call. It is safe for concurrent use. Its errors
+// are of type *directory.Error.
 type Service struct {
 	Deps
 	box       *seal.Box
@@ -53,7 +55,7 @@ type Service struct {
 	sent      *prometheus.CounterVec
 }
 
-// Outcomes of asking for a code.
+// Outcomes of a request for a code, used as metric labels.
 const (
 	codeSent    = "sent"
 	codeFailed  = "failed"
@@ -61,7 +63,7 @@ const (
 	codeLimited = "limited"
 )
 
-// New makes a Service.
+// New creates a Service and registers its metrics.
 func New(deps Deps) *Service {
 	s := &Service{
 		Deps: deps, box: deps.Keyring.Box("telephone code", deps.Identity.Region, deps.Identity.Cluster),
@@ -80,7 +82,7 @@ func New(deps Deps) *Service {
 	return s
 }
 
-// Get returns the person's telephone number.
+// Get returns the user's phone number.
 func (s *Service) Get(ctx context.Context, call api.Call) (api.OwnPhone, error) {
 	n, err := s.lookupNumber(ctx, call)
 	return toAPIPhone(&n), err
@@ -104,7 +106,7 @@ func toAPIPhone(n *directory.PhoneNumber) api.OwnPhone {
 	}
 }
 
-// SetNumber sets the person's own number.
+// SetNumber sets the phone number that the user entered.
 func (s *Service) SetNumber(ctx context.Context, call api.Call, choice api.PhoneChoice) (api.OwnPhone, error) {
 	number, err := directory.ParsePhone(choice.Number)
 	if err != nil {
@@ -121,7 +123,7 @@ func (s *Service) SetNumber(ctx context.Context, call api.Call, choice api.Phone
 	return s.saveNumber(ctx, call, number)
 }
 
-// ResetNumber drops the person's own number, so that the identity provider's counts again.
+// ResetNumber removes the number that the user entered, so that the number from the identity provider applies again.
 func (s *Service) ResetNumber(ctx context.Context, call api.Call) (api.OwnPhone, error) {
 	return s.saveNumber(ctx, call, "")
 }

@@ -24,11 +24,11 @@ import (
 
 const (
 	acme     = "acme"
-	provided = "+15550100" // of everybody at acme
+	provided = "+15550100" // the number that the identity provider sends for every user
 	own      = "+442079460958"
 )
 
-// harness is a service over a ledger whose time stands still, and a telephone that takes everything.
+// harness runs a Service on a ledger with a stopped clock. It also acts as the Sender and records all messages.
 type harness struct {
 	*testing.T
 	*phone.Service
@@ -37,7 +37,7 @@ type harness struct {
 
 	mu       sync.Mutex
 	messages []phone.Message
-	sendErr  error // of the next messages
+	sendErr  error // returned by Send if not nil
 }
 
 func newHarness(t *testing.T, policy directory.PhonePolicy) *harness {
@@ -71,7 +71,7 @@ func (h *harness) newService(sender phone.Sender) *phone.Service {
 
 var ring = seal.GenerateKeyring()
 
-// Now is the ledger's.
+// Now returns the ledger's time.
 func (h *harness) Now() time.Time { return h.Ledger.Now() }
 
 // Send implements phone.Sender.
@@ -88,7 +88,7 @@ func callAs(user string) api.Call {
 	return api.Call{Caller: api.Caller{Actor: "user:" + user, User: user}, Organization: acme}
 }
 
-// requestCode asks for a code and returns it with its challenge; it must go to this number.
+// requestCode requests a code, checks that it was sent to the given number, and returns the challenge and the code.
 func (h *harness) requestCode(user, to string) (challenge, code string) {
 	h.Helper()
 	challenge, sent, err := h.SendCode(h.Context(), callAs(user))
@@ -108,7 +108,7 @@ func (h *harness) confirm(user, challenge, code string) (api.OwnPhone, error) {
 	return h.Confirm(h.Context(), callAs(user), challenge, api.PhoneConfirmation{Code: code})
 }
 
-// wantError checks the kind of an error and what it speaks of.
+// wantError checks that err has the given kind and that its message contains substr.
 func wantError(t testing.TB, name string, err error, kind directory.Kind, substr string) {
 	t.Helper()
 	if directory.KindOf(err) != kind || !strings.Contains(err.Error(), substr) {
@@ -116,7 +116,8 @@ func wantError(t testing.TB, name string, err error, kind directory.Kind, substr
 	}
 }
 
-// With must_confirm another number counts once its code came back, and the provider's own has to be confirmed likewise.
+// With must_confirm, a new number takes effect only after its code is entered. The number from the identity provider is
+// confirmed in the same way.
 func TestService_newNumberRequiresConfirmation(t *testing.T) {
 	h := newHarness(t, directory.PhonePolicy{MayChange: true, MustConfirm: true})
 	challenge, code := h.requestCode("ada", provided)
@@ -151,7 +152,7 @@ func TestService_invitedUserCanAlwaysSetNumber(t *testing.T) {
 	wantError(t, "somebody provisioned", err, directory.KindForbidden, "identity provider keeps")
 }
 
-// Wrong input instead of the code that was sent, by its recipient and by others.
+// Confirm rejects malformed codes, missing or damaged challenges, other users' codes, and outdated codes.
 func TestConfirm_rejectsInvalidCodes(t *testing.T) {
 	h := newHarness(t, directory.PhonePolicy{MayChange: true})
 	challenge, code := h.requestCode("ada", provided)
@@ -203,7 +204,8 @@ func TestConfirm_limitsAttempts(t *testing.T) {
 	wantError(t, "the right code after twenty wrong ones", err, directory.KindTooLarge, "tried too often")
 }
 
-// Of two who type the right code at one time one is told that it was used.
+// If several requests submit the correct code at once, one succeeds and the others fail because the code is already
+// used.
 func TestConfirm_acceptsConcurrentCodeOnce(t *testing.T) {
 	h := newHarness(t, directory.PhonePolicy{})
 	challenge, code := h.requestCode("ada", provided)

@@ -12,8 +12,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// Webhook sends messages as a JSON POST to the operator's address. They are signed according to Standard Webhooks, so that existing
-// libraries can verify them.
+// Webhook is a Sender that posts each message as JSON to a URL that the operator configures. Requests are signed
+// according to Standard Webhooks, so existing libraries can verify them.
 type Webhook struct {
 	url    string
 	key    webhook.Key
@@ -21,8 +21,8 @@ type Webhook struct {
 	now    func() time.Time
 }
 
-// NewWebhook returns a Sender. The secret is base64, as from `openssl rand -base64 32`, with or without the prefix whsec_. client makes
-// the requests, and sets their timeout.
+// NewWebhook returns a Webhook that posts to address. The secret is base64-encoded, like the output of `openssl rand
+// -base64 32`, and may have the prefix whsec_. The client determines the timeout of each request.
 func NewWebhook(address string, secret seal.Secret, client *egress.Client, now func() time.Time) (*Webhook, error) {
 	key, err := webhook.ParseKey(secret)
 	if err != nil {
@@ -31,10 +31,11 @@ func NewWebhook(address string, secret seal.Secret, client *egress.Client, now f
 	return &Webhook{url: address, key: key, client: client.HTTP(), now: now}, nil
 }
 
-// retryDelay is between two tries.
+// retryDelay is the time between two attempts.
 const retryDelay = 500 * time.Millisecond
 
-// Send implements Sender. It retries until ctx ends, always with the same id, so that the receiver can detect duplicates.
+// Send implements Sender. It retries temporary failures until ctx is done. Every attempt has the same ID, so the
+// receiver can detect duplicates.
 func (w *Webhook) Send(ctx context.Context, m Message) error {
 	body, err := json.Marshal(m)
 	if err != nil {
@@ -55,7 +56,7 @@ func (w *Webhook) Send(ctx context.Context, m Message) error {
 	}
 }
 
-// sendOnce makes one try, and reports whether another one may help.
+// sendOnce makes one delivery attempt and reports whether it should be retried.
 func (w *Webhook) sendOnce(ctx context.Context, id string, body []byte) (retry bool, err error) {
 	resp, err := webhook.Post(ctx, w.client, w.url, []webhook.Key{w.key}, w.now(), webhook.Payload{ID: id, Body: body})
 	if err != nil {

@@ -28,7 +28,7 @@ func newWebhook(t *testing.T, address, secret string) *phone.Webhook {
 	return hook
 }
 
-// The receiver finds the signature right, and gets one message however often it is tried.
+// The receiver accepts the signature and gets the message exactly once, even if the first attempt fails.
 func TestWebhook_signsAndRetries(t *testing.T) {
 	secret := seal.RandomText(32)
 	var got []phone.Message
@@ -51,7 +51,7 @@ func TestWebhook_signsAndRetries(t *testing.T) {
 	}
 }
 
-// Whatever the service at the other end does, Send returns in time, and says nothing about the message or the address.
+// However the receiver fails, Send returns in time, and its error reveals neither the message nor the URL.
 func TestWebhook_handlesReceiverFailures(t *testing.T) {
 	secret := seal.RandomText(32)
 	var requests atomic.Int32
@@ -62,7 +62,7 @@ func TestWebhook_handlesReceiverFailures(t *testing.T) {
 		}
 	}
 	hang := func(_ http.ResponseWriter, r *http.Request) {
-		_, _ = io.Copy(io.Discard, r.Body) // only then does the server notice that the client has gone
+		_, _ = io.Copy(io.Discard, r.Body) // the server detects a disconnect only after the body is read
 		<-r.Context().Done()
 	}
 	for name, test := range map[string]struct {

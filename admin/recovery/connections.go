@@ -9,7 +9,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-// reasonMayBeOutdated is why a deleted connection or webhook waits.
+// reasonMayBeOutdated explains why a deleted connection or webhook is restored only if it is selected.
 const reasonMayBeOutdated = "this may have been disabled, or its secret replaced, before it was deleted"
 
 func (p *planner) restoreConnections() {
@@ -49,7 +49,7 @@ func (p *planner) restoreConnection(old, current *directory.Connection) {
 		},
 	}
 	wanted, now := connectionFields(old), connectionFields(current)
-	if old.Version == current.Version || !secret.weakens(&now, &wanted) { // Resealing changes a secret's bytes, and not the version.
+	if old.Version == current.Version || !secret.weakens(&now, &wanted) { // Re-encryption changes a secret's bytes, but not the version.
 		secret.copy(&wanted, &now)
 	}
 	guards := []safeguard[fields]{
@@ -64,7 +64,7 @@ func (p *planner) restoreConnection(old, current *directory.Connection) {
 		newSafeguard(id+"vouches_for_domains", reasonStricter, func(c *fields) *bool { return &c.Authoritative }, turnsOn),
 		newSafeguard(string(old.ID), "this connection is disabled", func(c *fields) *bool { return &c.Enabled }, turnsOn),
 	}
-	latest := func() *directory.Connection { // A connection that is deleted meanwhile keeps its version, so the ledger refuses the step.
+	latest := func() *directory.Connection { // If the connection was just deleted, use its last version, so that the ledger rejects the step.
 		if c, ok := p.now.Connection(old.ID); ok {
 			return c
 		}

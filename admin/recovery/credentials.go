@@ -8,7 +8,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// restoreCredentials offers API keys, SCIM tokens and SCIM clients that were revoked.
+// restoreCredentials plans steps for revoked API keys, SCIM tokens and SCIM clients. Each is restored only if it is
+// selected.
 func (p *planner) restoreCredentials() {
 	const reason = "this was revoked or replaced"
 	id, at := p.now.Record().ID, p.now.region.At()
@@ -59,7 +60,8 @@ func clientStep(change string, client *directory.SCIMClient, payload command.Pay
 	})
 }
 
-// tokenStep shows all tokens, because one that returns replaces the others if the organization has a single token.
+// tokenStep returns a step for a SCIM token. The step lists all tokens, because a restored token replaces the others if
+// the organization allows only one.
 func (p *planner) tokenStep(change string, token *directory.Token, payload command.Payload) step {
 	s := newStep(change, token.ID, token.Name, payload)
 	if p.now.Record().SingleToken {
@@ -74,8 +76,9 @@ func (p *planner) tokenStep(change string, token *directory.Token, payload comma
 	})
 }
 
-// keysOfRevokedCreators returns the keys and setup links of a deleted organization that descend from a key of the region that was
-// revoked after the deletion. A cascading revocation could not reach them.
+// keysOfRevokedCreators returns the API keys and setup links of a deleted organization that descend from a region-level
+// API key that was revoked after the deletion. A cascading revocation could not reach them, because the organization no
+// longer existed.
 func keysOfRevokedCreators(fork *state.State, id directory.OrganizationID, now *state.View) (keys []*directory.Key) {
 	deleted := now.Tombstone(id).Deleted
 	revoked := make(map[string]bool)

@@ -12,14 +12,14 @@ import (
 	"domicile/internal/telemetry"
 )
 
-// Both timeouts together are far below directory.FreezeTTL, and below that of the command line.
+// The sum of these timeouts must stay well below directory.FreezeTTL, and below the CLI's request timeout.
 const (
 	copyTimeout   = 15 * time.Second
 	deleteTimeout = 10 * time.Second
 )
 
-// Delete deletes an organization. If the region keeps backups, it first stops the organization's writes and saves a copy. A copy that fails
-// does not prevent the deletion.
+// Delete deletes an organization. If backups are enabled, it first freezes the organization and saves a copy. The
+// organization is deleted even if saving the copy fails.
 func (s *Service) Delete(ctx context.Context, call api.Call) error {
 	return ledger.RetryIfStale(func() error {
 		view, err := s.latestView(ctx)
@@ -34,7 +34,7 @@ func (s *Service) Delete(ctx context.Context, call api.Call) error {
 		if err != nil {
 			return err
 		}
-		// The organization accepts no writes now, so the deletion continues even if the caller has gone.
+		// The organization is frozen now, so finish the deletion even if the caller disconnects.
 		detached, cancel := context.WithTimeout(context.WithoutCancel(ctx), copyTimeout+deleteTimeout)
 		defer cancel()
 		deletion := new(command.DeleteOrganization)
@@ -50,7 +50,7 @@ func (s *Service) Delete(ctx context.Context, call api.Call) error {
 	})
 }
 
-// saveCopy saves an organization with every write up to seq, and returns the name of the file.
+// saveCopy saves a copy of an organization that includes all writes up to seq, and returns the file name.
 func (s *Service) saveCopy(ctx context.Context, call api.Call, seq uint64) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, copyTimeout)
 	defer cancel()

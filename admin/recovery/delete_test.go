@@ -49,7 +49,7 @@ func TestDelete_isUndoneWithoutLoss(t *testing.T) {
 		if held, ok := w.organization().Credentials("ann@acme.example"); !ok || len(held.Links) != 1 {
 			t.Error("the invitation's link is gone")
 		}
-		w.MustApply(acme, createUserCommand("next", directory.SourceSCIM)) // The freeze has not come back.
+		w.MustApply(acme, createUserCommand("next", directory.SourceSCIM)) // The restored organization is not frozen.
 	}
 }
 
@@ -161,7 +161,7 @@ func TestDelete_crashLeavesTheOrganizationUsable(t *testing.T) {
 	}
 }
 
-// quietViewer is a region that was restored from a backup.
+// quietViewer makes a region appear to be in quiet mode, as after a restore from a backup.
 type quietViewer struct{ state.Viewer }
 
 func (q quietViewer) View(ctx context.Context, f state.Freshness) (*state.View, error) {

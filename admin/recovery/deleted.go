@@ -14,7 +14,8 @@ import (
 	"domicile/internal/api"
 )
 
-// findDeleted returns the tombstone of a deleted organization that has a copy. A slug stands for the last one that was deleted with it.
+// findDeleted returns the tombstone of a deleted organization for which a copy was saved. The name is an ID or a slug.
+// A slug refers to the most recently deleted organization that had it.
 func findDeleted(view *state.View, name string) (*directory.Tombstone, error) {
 	exists := func(id directory.OrganizationID) bool {
 		_, ok := view.Organization(id)
@@ -42,8 +43,9 @@ func findDeleted(view *state.View, name string) (*directory.Tombstone, error) {
 	}
 }
 
-// undelete brings a deleted organization back from its copy, or from the backup if there is none. If there is not enough time for all
-// parts of it, it counts the remaining ones, and the view has no organization yet.
+// undelete recreates a deleted organization from its copy, or from the backup if there is no copy. If the deadline
+// passes before all parts are staged, it records how many remain and returns a view that does not contain the
+// organization yet.
 func (r *recovery) undelete(ctx, readCtx context.Context, then orgView, now *state.View) (*state.View, error) {
 	id := then.Record().ID
 	if refusal := now.Move(id).CheckWritable(); refusal != nil {
@@ -75,8 +77,8 @@ func (r *recovery) undelete(ctx, readCtx context.Context, then orgView, now *sta
 	return r.recreate(ctx, fork, o, now)
 }
 
-// openCopy returns the copy of a deleted organization, unless none was saved or it has expired. Other failures are errors: continuing
-// without a copy that still exists would lose data.
+// openCopy returns the copy of a deleted organization. ok is false if no copy was saved or the copy has expired. Any
+// other failure is an error, because ignoring a copy that still exists would lose data.
 func (r *recovery) openCopy(ctx context.Context, then orgView, t *directory.Tombstone) (saved orgView, ok bool, err error) {
 	file, ok := r.service.Backups.ParseCopyName(t.Copy)
 	if !ok {
@@ -95,7 +97,7 @@ func (r *recovery) openCopy(ctx context.Context, then orgView, t *directory.Tomb
 	return saved, err == nil, err
 }
 
-// recreate creates the organization from a draft, in one command.
+// recreate stages the parts of a draft organization and then creates the organization in a single command.
 func (r *recovery) recreate(ctx context.Context, fork *state.State, o *state.Organization, now *state.View) (*state.View, error) {
 	id := o.Record().ID
 	lost, missing := dropConflicts(fork, o, now), dropMissingRolesAndPlan(fork, o, now)
@@ -159,7 +161,8 @@ func (r *recovery) recreate(ctx context.Context, fork *state.State, o *state.Org
 	return now, nil
 }
 
-// checkSameOrigin refuses the backup of a test copy for its original, and the reverse. The two have the same ids.
+// checkSameOrigin returns an error if one organization is a test copy and the other is not. A test copy has the same
+// IDs as its original, so their backups could be confused.
 func checkSameOrigin(then, now *state.Organization) error {
 	if then.IsTestCopy() != now.IsTestCopy() {
 		return directory.Errorf(directory.KindConflict, "backup", "a test copy and its original cannot be restored from each other; name a newer backup")
@@ -172,8 +175,8 @@ const (
 	restoredSlug = "-restored"
 )
 
-// dropConflicts removes from a backup what other organizations have taken since. It returns the affected slug, domains, reference id
-// and client ids.
+// dropConflicts removes from a draft the slug, domains, reference ID and connections that other organizations now use.
+// The draft's slug gets a suffix instead. It returns the conflicting values, with the client ID for each connection.
 func dropConflicts(fork *state.State, o *state.Organization, now *state.View) (lost []string) {
 	record := *o.Record()
 	if _, taken := now.OrganizationBySlug(record.Slug); taken {
@@ -205,7 +208,8 @@ func dropConflicts(fork *state.State, o *state.Organization, now *state.View) (l
 	return lost
 }
 
-// dropMissingRolesAndPlan removes from a backup the plan and the roles that the region no longer has, and returns their names.
+// dropMissingRolesAndPlan removes from a draft the plan and the roles that no longer exist in the region, and returns
+// their names.
 func dropMissingRolesAndPlan(fork *state.State, o *state.Organization, now *state.View) (missing []string) {
 	if record := *o.Record(); !now.Settings().HasPlan(record.Plan) {
 		missing, record.Plan = append(missing, record.Plan), ""

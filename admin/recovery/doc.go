@@ -1,6 +1,8 @@
-// Package recovery deletes an organization so that the deletion can be undone, and restores an organization from a backup: the people and
-// resources that were deleted or changed manually since. It plans ordinary commands, so the ledger's rules apply to each, applications get
-// events, and the audit log names the caller. A preview runs the same commands on a copy of the ledger.
+// Package recovery deletes organizations in a way that can be undone, and restores the users and resources of an
+// organization that were manually deleted or changed since a backup. A recovery consists of ordinary commands, so the
+// ledger validates each one, applications receive events, and the audit log records the caller. A preview runs the same
+// commands on a copy of the ledger.
 //
-// It never undoes changes of the identity provider, or what was done for safety, unless they are chosen by id. Erased people stay erased.
+// Changes by the identity provider and changes that tightened security are never undone unless the caller selects them
+// by ID. Erased people stay erased.
 package recovery

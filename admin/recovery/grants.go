@@ -8,8 +8,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// restoreGrants restores manual team memberships and roles, in one step each, so that an impossible one blocks no other. It never lowers
-// a role or shortens an assignment.
+// restoreGrants restores manual team memberships and role assignments. Each has its own step, so that one that fails
+// does not block the others. It never lowers a role or shortens an assignment.
 func (p *planner) restoreGrants() {
 	for old := range p.then.AllUsers() {
 		for grant := range p.then.GrantsOf(old.Number) {
@@ -17,7 +17,8 @@ func (p *planner) restoreGrants() {
 			if !exists || grant.Converted || grant.Expired(p.now.region.At()) {
 				continue
 			}
-			// The ledger would replace a grant that stands for groups, which may give more.
+			// The ledger would replace a converted grant, which preserves access from former groups and may give a
+			// higher role.
 			if converted, ok := p.findGrant(p.now, user, grant, true); ok && converted.Role.Rank() >= grant.Role.Rank() {
 				continue
 			}
@@ -30,7 +31,8 @@ func (p *planner) restoreGrants() {
 	}
 }
 
-// removeGrants takes away what was assigned since the backup. Overrides go first, because they end with their membership.
+// removeGrants removes the grants that were assigned since the backup. Role overrides are removed first, because
+// removing a team membership also ends its override.
 func (p *planner) removeGrants() {
 	for user := range p.now.AllUsers() {
 		for _, grant := range slices.Backward(slices.Collect(p.now.GrantsOf(user.Number))) {
@@ -48,7 +50,7 @@ func (p *planner) removeGrants() {
 	}
 }
 
-// grantInBackup returns what a user had in the place of a grant.
+// grantInBackup returns the user's grant in the backup that corresponds to the current one.
 func (p *planner) grantInBackup(user *directory.User, current *directory.Grant) (*directory.Grant, bool) {
 	old, _ := p.userInBackup(user.ID)
 	if old == nil {
@@ -57,19 +59,21 @@ func (p *planner) grantInBackup(user *directory.User, current *directory.Grant) 
 	if grant, ok := p.findGrant(p.then, old, current, false); ok {
 		return grant, true
 	}
-	// The current grant may have replaced one that stood for groups. Access that was restored from a loss must not become permanent.
+	// The current grant may have replaced a converted grant. Ignore grants that were restored from a loss, because that
+	// temporary access must not become permanent.
 	grant, ok := p.findGrant(p.then, old, current, true)
 	_, stays := p.findGrant(p.now, user, current, true)
 	return grant, ok && !stays && grant.Loss == 0 && old.Source == user.Source && grant.Role.Rank() <= current.Role.Rank()
 }
 
-// findGrant returns a user's grant with the same target as another one, unless it has expired by now.
+// findGrant returns the user's unexpired grant that has the same target as like.
 func (p *planner) findGrant(org orgView, user *directory.User, like *directory.Grant, converted bool) (*directory.Grant, bool) {
 	grant, ok := org.Grant(&directory.Grant{User: user.Number, Team: like.Team, Override: like.Override, Role: like.Role, Converted: converted})
 	return grant, ok && !grant.Expired(p.now.region.At())
 }
 
-// grantExceeds reports whether a grant gives a higher role than another one with the same target, or the same role for longer.
+// grantExceeds reports whether a gives a higher role than b, or the same role for longer. Both grants must have the
+// same target.
 func grantExceeds(a, b *directory.Grant) bool {
 	if a.Role != b.Role {
 		return a.Role.Rank() > b.Role.Rank()
@@ -87,7 +91,7 @@ func grantCommand(user *directory.User, g *directory.Grant) command.Grant {
 	return command.Grant{User: user.ID, Team: g.Team, Override: g.Override, Role: g.Role, Expires: g.Expires}
 }
 
-// grantStep names the grant's team as it is called in source.
+// grantStep returns a step for a grant. The step's name uses the team name from source.
 func grantStep(change string, source orgView, user *directory.User, grant *directory.Grant, payload command.Payload) step {
 	name, field := user.UserName+": "+string(grant.Role), "role"
 	if grant.Team != "" {

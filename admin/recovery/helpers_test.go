@@ -13,7 +13,8 @@ import (
 
 var asOperator = api.Call{Organization: string(acme), Caller: api.Caller{Actor: "operator"}}
 
-// restore previews a recovery and runs it. It checks that the preview changed nothing and was right, and that no step was refused.
+// restore previews a recovery and then runs it. It checks that the preview wrote nothing and matched the result, and
+// that no step was rejected.
 func (w *world) restore(in api.Recovery) api.Recovered {
 	w.t.Helper()
 	seq := w.view().Seq()
@@ -41,7 +42,7 @@ func (w *world) undo(done api.Recovered) api.Recovered {
 	return w.restore(api.Recovery{Backup: done.Undo, Exactly: true, Also: done.UndoAlso})
 }
 
-// heldBackIDs returns the ids of the steps that wait to be chosen, sorted.
+// heldBackIDs returns the sorted IDs of the steps that were held back because they were not selected.
 func heldBackIDs(done api.Recovered) (ids []string) {
 	for _, step := range done.Steps {
 		if step.Outcome == outcomeHeldBack {
@@ -59,7 +60,7 @@ func (w *world) wantHeldBack(done api.Recovered, want ...string) {
 	}
 }
 
-// describeFields describes the fields of the steps with an id.
+// describeFields formats the changed fields of all steps with the given ID.
 func describeFields(done api.Recovered, id string) string {
 	var fields []string
 	for _, step := range done.Steps {
@@ -126,14 +127,14 @@ func (w *world) changeWebhook(change func(*command.PutWebhook)) {
 	w.MustApply(acme, &next)
 }
 
-// fieldsWithTitle returns a user's fields with a title and a state.
+// fieldsWithTitle returns a user's fields with the given job title and active state.
 func fieldsWithTitle(id directory.ResourceID, title string, active bool) command.UserFields {
 	fields := createUserCommand(id, directory.SourceSCIM).UserFields
 	fields.Active, fields.Attributes = active, fmt.Sprintf(`{"userName":%q,"title":%q,"active":%t}`, fields.UserName, title, active)
 	return fields
 }
 
-// tightenSecurity does one thing of each kind for safety.
+// tightenSecurity makes one change of each kind that a recovery must not undo by default.
 func (w *world) tightenSecurity() {
 	w.changeConnection(func(c *command.PutConnection) { c.Enabled = false })
 	w.changeWebhook(func(h *command.PutWebhook) { h.Secret = []byte("rotated") })

@@ -8,13 +8,15 @@ import (
 	"domicile/fsm/directory"
 )
 
-// This file finds out what happened between the backup and now, where a comparison of the two states cannot tell.
+// This file uses the audit log and the event feed to find out what happened since the backup, in cases where comparing
+// the two states is not enough.
 
 func (p *planner) auditSinceBackup() iter.Seq[*directory.AuditRow] {
 	return p.now.AuditFrom(p.then.region.Seq() + 1)
 }
 
-// auditReachesBackup reports whether the audit log still has every row about settings and resources since the backup.
+// auditReachesBackup reports whether the audit log still contains all rows about settings and resources that were
+// written since the backup.
 func (p *planner) auditReachesBackup() bool {
 	for row := range p.now.AuditFrom(0) {
 		if row.Chain() == directory.ChainOther {
@@ -24,14 +26,15 @@ func (p *planner) auditReachesBackup() bool {
 	return false
 }
 
-// unchangedUntilDeleted returns the audit row of a resource's deletion, if the log proves that it was deleted as the backup has it.
-// Otherwise its secret may have been replaced. The kind is "connection" or "webhook".
+// unchangedUntilDeleted returns the audit row for the deletion of a resource. ok is true only if the log proves that
+// the resource did not change between the backup and its deletion; otherwise, its secret may have been replaced. kind
+// is "connection" or "webhook".
 func (p *planner) unchangedUntilDeleted(kind, id string) (deletion *directory.AuditRow, ok bool) {
 	for row := range p.auditSinceBackup() {
 		switch {
 		case row.Subject == id && row.Event == kind+".changed":
 			return nil, false
-		case deletion == nil && kind == "connection" && strings.HasPrefix(row.Event, "request."): // The row does not name the connection.
+		case deletion == nil && kind == "connection" && strings.HasPrefix(row.Event, "request."): // Rows for connection requests do not identify the connection.
 			return nil, false
 		case row.Subject == id && row.Event == kind+".deleted":
 			deletion = row
@@ -40,15 +43,16 @@ func (p *planner) unchangedUntilDeleted(kind, id string) (deletion *directory.Au
 	return deletion, deletion != nil && p.auditReachesBackup()
 }
 
-// wasSet reports whether a boolean field was true before the change in an audit row.
+// wasSet reports whether a boolean field was true before the change that row records.
 func wasSet(row *directory.AuditRow, field string) bool {
 	return slices.ContainsFunc(row.Changes, func(c directory.AuditChange) bool { return c.Field == field && c.Old == "true" })
 }
 
-// manuallyActivatedUsers returns the users whose last activation since the backup was not the identity provider's.
+// manuallyActivatedUsers returns the users whose last activation since the backup was manual rather than by the
+// identity provider.
 func (p *planner) manuallyActivatedUsers() map[directory.ResourceID]bool {
 	last := make(map[directory.ResourceID]uint64)
-	for row := range p.auditSinceBackup() { // The audit log has no changes of the identity provider.
+	for row := range p.auditSinceBackup() { // The audit log does not record changes by the identity provider.
 		if row.Event == "user.changed" && slices.Contains(row.Changes, directory.AuditChange{Field: "active", Old: "false", New: "true"}) {
 			last[directory.ResourceID(row.Subject)] = row.Seq
 		}
@@ -65,8 +69,9 @@ func (p *planner) manuallyActivatedUsers() map[directory.ResourceID]bool {
 	return activated
 }
 
-// usersRestoredAfterIdPDeletion returns the users who were restored since the backup after a deletion that was not manual. If such a user is deleted
-// again, as by an undo, the first deletion still counts.
+// usersRestoredAfterIdPDeletion returns the users who were restored since the backup without a preceding manual
+// deletion, which suggests that the identity provider deleted them. If such a user is deleted again, for example by an
+// undo, the first deletion still applies.
 func (p *planner) usersRestoredAfterIdPDeletion() map[directory.ResourceID]bool {
 	restored := make(map[directory.ResourceID]bool)
 	for row := range p.auditSinceBackup() {
@@ -78,7 +83,8 @@ func (p *planner) usersRestoredAfterIdPDeletion() map[directory.ResourceID]bool 
 	return restored
 }
 
-// deprovisionedAddresses returns the addresses of the users whom the identity provider deactivated or deleted since the backup.
+// deprovisionedAddresses returns the email addresses and user names of the users whom the identity provider deactivated
+// or deleted since the backup.
 func (p *planner) deprovisionedAddresses() map[string]bool {
 	addresses := make(map[string]bool)
 	add := func(user *directory.User, seq uint64) {
@@ -99,7 +105,7 @@ func (p *planner) deprovisionedAddresses() map[string]bool {
 	return addresses
 }
 
-// erasedSinceBackup reports whether a user with an address was erased after the backup.
+// erasedSinceBackup reports whether a user with the given address was erased after the backup.
 func (p *planner) erasedSinceBackup(address string) bool {
 	return p.now.region.NameErasedSince(p.now.Organization, address, p.then.region.At())
 }

@@ -8,7 +8,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// restoreUsers restores manually deleted people, while the ledger still keeps them, and the data of invited people.
+// restoreUsers restores manually deleted users whose records the ledger still retains, and the data of invited users.
+// Deactivated users are reactivated only if they are selected.
 func (p *planner) restoreUsers() {
 	deprovisioned, restoredBefore := p.deprovisionedAddresses(), p.usersRestoredAfterIdPDeletion()
 	for old := range p.then.AllUsers() {
@@ -24,7 +25,8 @@ func (p *planner) restoreUsers() {
 	}
 }
 
-// restoreDeletedUser decides by the record of the deletion. The backup does not know who managed the user in the end.
+// restoreDeletedUser plans the step that restores a deleted user. It uses the deletion record rather than the backup,
+// because the backup does not show who managed the user at the time of the deletion.
 func (p *planner) restoreDeletedUser(deleted *directory.DeletedUser, deprovisioned map[string]bool, restoredBefore bool) {
 	user := deleted.User
 	s := userStep(changeRestore, user, &command.RestoreUser{ID: user.ID})
@@ -35,7 +37,7 @@ func (p *planner) restoreDeletedUser(deleted *directory.DeletedUser, deprovision
 		s = s.requireOptIn("the identity provider may have deleted this user")
 	case slices.ContainsFunc(addressesOf(user), func(address string) bool { return deprovisioned[address] }):
 		s = s.requireOptIn("the identity provider deactivated or deleted a user with this address")
-	case slices.ContainsFunc(addressesOf(user), p.erasedSinceBackup): // Nothing tells any more who deleted that user.
+	case slices.ContainsFunc(addressesOf(user), p.erasedSinceBackup): // After an erasure, it is unknown who deleted that user.
 		s = s.requireOptIn("a user with this address was erased")
 	}
 	p.applyStep(s)
@@ -55,7 +57,7 @@ func (p *planner) restoreInvitedUser(old, current *directory.User) {
 	}
 }
 
-// removeUsers takes back what was done manually since the backup: activations, restores and invitations.
+// removeUsers reverts the manual activations, restores and invitations of users since the backup.
 func (p *planner) removeUsers() {
 	activated := p.manuallyActivatedUsers()
 	for user := range p.now.AllUsers() {
@@ -67,7 +69,7 @@ func (p *planner) removeUsers() {
 		if !ok || old != nil && !deleted || current.Source == directory.SourceRoot {
 			continue
 		}
-		if deleted && current.Source == directory.SourceInvited { // A later restore of the user must find the data that was deleted.
+		if deleted && current.Source == directory.SourceInvited { // Revert the data first, so that a later restore finds it as it was when the user was deleted.
 			p.restoreInvitedUser(old, current)
 			if current, ok = p.now.User(user.ID); !ok {
 				continue
@@ -81,7 +83,7 @@ func (p *planner) removeUsers() {
 	}
 }
 
-// userInBackup finds a user in the backup, also among the deleted ones. It returns nil if there is none.
+// userInBackup looks up a user in the backup, including deleted users. It returns nil if the user is not found.
 func (p *planner) userInBackup(id directory.ResourceID) (user *directory.User, deleted bool) {
 	if user, ok := p.then.User(id); ok {
 		return user, false
@@ -96,7 +98,8 @@ func addressesOf(user *directory.User) []string {
 	return append([]string{user.UserNameKey}, user.Emails...)
 }
 
-// userStep shows the user's access before and after. Attributes are never shown, because the organization may withhold them.
+// userStep returns a step that reports the user's access before and after the change. It never includes attribute
+// values, because the organization may withhold them.
 func userStep(change string, user *directory.User, payload command.Payload) step {
 	s := newStep(change, user.ID, user.UserName, payload)
 	s.widens = gainsAccess(user.ID)
@@ -126,7 +129,8 @@ func accessOf(org orgView, id directory.ResourceID) directory.Access {
 	return org.Access(user, org.region.At())
 }
 
-// gainsAccess returns a function that reports whether a user has a role or a team after a step, and not before.
+// gainsAccess returns a function that reports whether a step gives the user a role or team that the user did not have
+// before.
 func gainsAccess(id directory.ResourceID) func(before, after orgView) bool {
 	return func(before, after orgView) bool {
 		had, has := accessOf(before, id), accessOf(after, id)
@@ -138,7 +142,8 @@ func gainsAccess(id directory.ResourceID) func(before, after orgView) bool {
 	}
 }
 
-// replaceUserCommand gives the current user the data of another version of it, and a state.
+// replaceUserCommand returns a command that replaces the current user's fields with those of data, and sets whether the
+// user is active.
 func replaceUserCommand(current, data *directory.User, active bool) command.Payload {
 	return &command.ReplaceUser{ID: current.ID, ExpectVersion: current.Version, UserFields: command.FieldsOf(data).WithActive(active)}
 }

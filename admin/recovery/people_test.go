@@ -101,7 +101,7 @@ func TestRecover_expiredMembershipDoesNotBlockARole(t *testing.T) {
 	w.MustApply(acme, &command.ChangeGrants{Put: []command.Grant{{User: "cat", Team: "support", Role: directory.RoleMember, Expires: ends}}})
 	name := w.backup()
 	w.MustApply(acme, &command.ChangeGrants{Drop: []command.Grant{{User: "cat", Role: directory.RoleOwner}}})
-	w.Advance(2 * time.Hour) // No command follows, so the ledger's time is behind.
+	w.Advance(2 * time.Hour) // No command follows, so the ledger's time lags behind the clock.
 	if done := w.restore(api.Recovery{Backup: name}); done.Done != 1 || w.role("cat") != directory.RoleOwner {
 		t.Errorf("she is %s after %+v", w.role("cat"), done)
 	}

@@ -12,24 +12,26 @@ import (
 	"domicile/scim/schema"
 )
 
-// orgView is an organization at one time, and the region around it.
+// orgView is an organization at one point in time, together with the view of the region that contains it.
 type orgView struct {
 	*state.Organization
 	region *state.View
 }
 
-// planner finds the steps from an organization's current state to that of a backup. It decides on each step from the state after the
-// previous one, and the commands expect the versions that it saw, so it never overwrites a concurrent change.
+// planner computes the steps that take an organization from its current state to its state in a backup. Each step is
+// based on the state after the previous step. The commands carry the versions that the planner read, so they never
+// overwrite a concurrent change.
 type planner struct {
 	then, now orgView
-	parts     []string // none: all
+	parts     []string // parts to restore; empty means all
 	exactly   bool
-	apply     func(now orgView, s step) orgView // takes a step or not, and returns the state after it
+	apply     func(now orgView, s step) orgView // runs or skips a step, and returns the resulting state
 
 	part string
 }
 
-// parts are the kinds of resources of an organization, in dependency order. remove takes away what was added since the backup.
+// parts lists the kinds of resources in an organization, in dependency order. The remove function deletes resources
+// that were added since the backup.
 var parts = []struct {
 	name            string
 	restore, remove func(*planner)
@@ -47,7 +49,8 @@ var parts = []struct {
 	{"webhooks", (*planner).restoreWebhooks, (*planner).removeWebhooks},
 }
 
-// run takes all steps. Removals come last and in reverse order, because other items may depend on what they remove.
+// run plans and applies all steps. Removals come last and in reverse order, because other resources may depend on the
+// removed ones.
 func (p *planner) run() {
 	for _, part := range parts {
 		if p.part = part.name; p.wants(part.name) {
@@ -110,7 +113,8 @@ func (p *planner) restoreSchemas() {
 		if current.Version == 0 {
 			s.Change = changeRestore
 		}
-		// The ledger would refuse this from level 10 on. It is no failure: the schema has more than the backup.
+		// From level 10 on, the ledger rejects a change that shrinks a schema. Skip the step instead of failing,
+		// because the current schema has more than the one in the backup.
 		if refusal := directory.ValidateSchemaChange(current.Document, old.Document); refusal != nil {
 			s.payload, s.Why = nil, refusal.Detail
 		}
@@ -139,7 +143,7 @@ func schemaValues(urn string) func(orgView) []fieldValue {
 	}
 }
 
-// restoreTeams restores manually created teams. The others follow their groups.
+// restoreTeams restores manually created teams. All other teams are derived from their groups.
 func (p *planner) restoreTeams() {
 	for old := range p.then.StoredTeamsFromName("") {
 		current, exists := p.now.StoredTeam(old.ID)
@@ -160,7 +164,7 @@ func (p *planner) restoreTeams() {
 	}
 }
 
-// nameTakenSinceBackup reports whether somebody has given a team's name to another team since the backup.
+// nameTakenSinceBackup reports whether the team's name was given to another team since the backup.
 func (p *planner) nameTakenSinceBackup(team *directory.Team) bool {
 	for other := range p.now.StoredTeamsByName(team.NameKey) {
 		if !isDerivedFromGroup(p.now, other.ID) && directory.Fold(p.then.TeamName(other.ID)) != team.NameKey {
@@ -199,7 +203,7 @@ func (p *planner) restoreMappings() {
 	s.widens = func(before, after orgView) bool {
 		return access.Compare(before.Organization, after.Organization, access.CompareOptions{Now: after.region.At()}).Gain > 0
 	}
-	p.applyStep(s.withFields(func(org orgView) []fieldValue { // The audit log has only the rules of the active mode.
+	p.applyStep(s.withFields(func(org orgView) []fieldValue { // The audit log records only the mappings of the active mode.
 		settings := org.Rules().Settings()
 		if old.Mode == directory.AccessManual {
 			return []fieldValue{hiddenField("auto", fmt.Sprint(settings.Auto))}
@@ -208,7 +212,8 @@ func (p *planner) restoreMappings() {
 	}))
 }
 
-// dropInvalidMappings drops the rules that refer to a role or team that no longer exists, so that the rest can be applied.
+// dropInvalidMappings returns the settings without the mappings that refer to a deleted role or team, so that the rest
+// can be applied.
 func dropInvalidMappings(old *directory.AccessSettings, now orgView) directory.AccessSettings {
 	next := *old
 	for _, rules := range []*directory.AccessRules{&next.Auto, &next.Manual} {

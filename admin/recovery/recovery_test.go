@@ -25,7 +25,7 @@ import (
 
 const acme = directory.OrganizationID("acme")
 
-// world is a region with an organization that has one of everything, and backups.
+// world is a test region with a backup directory and an organization that has one resource of each kind.
 type world struct {
 	t *testing.T
 	*fsmtest.Ledger
@@ -106,7 +106,7 @@ func (w *world) view() *state.View {
 	return view
 }
 
-// describe lists what the organization has, but for versions and times.
+// describe returns a sorted description of the organization's state, without versions and timestamps.
 func (w *world) describe() (all []string) {
 	view := w.view()
 	o, _ := view.Organization(acme)
@@ -168,7 +168,7 @@ func (w *world) wantState(want []string) {
 	}
 }
 
-// damage deletes and changes all that somebody can by hand.
+// damage deletes or changes everything that can be edited manually.
 func (w *world) damage() {
 	for _, p := range []command.Payload{
 		&command.PutAccess{ExpectVersion: w.mappingsVersion(), Settings: directory.AccessSettings{}},
@@ -185,7 +185,7 @@ func (w *world) damage() {
 
 func (w *world) mappingsVersion() uint64 { return w.organization().Rules().Settings().Version }
 
-// Manual deletions and changes are undone; revoked credentials are restored only if they are chosen.
+// Manual deletions and changes are undone. Revoked credentials are restored only if they are selected.
 func TestRecover_revertsManualChanges(t *testing.T) {
 	w := newWorld(t)
 	before, name := w.describe(), w.backup()
@@ -203,7 +203,7 @@ func TestRecover_revertsManualChanges(t *testing.T) {
 	}
 }
 
-// A recovery is undone by the backup that was taken before it.
+// A recovery can be undone by restoring the backup that was taken just before it.
 func TestRecover_canBeUndone(t *testing.T) {
 	w := newWorld(t)
 	first := w.backup()
@@ -232,7 +232,8 @@ func TestRecover_failsIfTheUndoBackupFails(t *testing.T) {
 	}
 }
 
-// Credentials revoked between the backup and the deletion of the organization are restored only if they are chosen.
+// Credentials that were revoked between the backup and the deletion of the organization are restored only if they are
+// selected.
 func TestRecover_deletedOrganizationKeepsRevocations(t *testing.T) {
 	w := newWorld(t)
 	before, name := w.describe(), w.backup()
@@ -243,7 +244,7 @@ func TestRecover_deletedOrganizationKeepsRevocations(t *testing.T) {
 	} {
 		w.MustApply(acme, p)
 	}
-	w.MustApply(acme, &command.DeleteUser{ID: "cat"}) // Without a copy, nobody knows that this was done manually.
+	w.MustApply(acme, &command.DeleteUser{ID: "cat"}) // Without a copy, there is no record that this deletion was manual.
 	revoked := w.describe()
 	w.MustApply(acme, &command.DeleteOrganization{})
 	w.run(w.recover, api.Recovery{Backup: name})
@@ -277,7 +278,7 @@ func TestRecover_deletedOrganizationDropsFormerRootAndBreakGlassAccounts(t *test
 	}
 }
 
-// A large organization takes several requests, and is not there before the last one.
+// Restoring a large organization takes several requests. The organization does not exist until the last one completes.
 func TestRecover_largeDeletedOrganizationTakesSeveralRequests(t *testing.T) {
 	w := newWorld(t)
 	for i := range 3000 {
@@ -297,7 +298,8 @@ func TestRecover_largeDeletedOrganizationTakesSeveralRequests(t *testing.T) {
 	}
 }
 
-// Changes of the identity provider stay, and so does anything that somebody else has taken since.
+// A recovery keeps changes by the identity provider, and does not take back a client that another organization now
+// uses.
 func TestRecover_keepsChangesByIdPAndOtherOrganizations(t *testing.T) {
 	w := newWorld(t)
 	name := w.backup()
@@ -319,7 +321,7 @@ func TestRecover_keepsChangesByIdPAndOtherOrganizations(t *testing.T) {
 	}
 }
 
-// An organization that was deleted comes back with its ids and credentials, and without those who were erased before.
+// A deleted organization is restored with its IDs and credentials, but without the people who were erased.
 func TestRecover_restoresDeletedOrganization(t *testing.T) {
 	w := newWorld(t)
 	name := w.backup()
@@ -337,13 +339,14 @@ func TestRecover_restoresDeletedOrganization(t *testing.T) {
 	if err != nil || done.Done != preview.Done || done.Done == 0 {
 		t.Fatalf("%+v and %v, after a preview of %+v", done, err, preview)
 	}
-	for i, line := range before { // the domain is somebody else's now
+	for i, line := range before { // the domain now belongs to another organization
 		before[i] = strings.Replace(line, "Domains:[acme.example]", "Domains:[]", 1)
 	}
 	w.wantState(before)
 }
 
-// Once an organization is back, what is taken from it stays away, like from any other.
+// After a deleted organization is restored, a second recovery does not undo later revocations, as for any other
+// organization.
 func TestRecover_secondRestoreKeepsLaterRevocations(t *testing.T) {
 	w := newWorld(t)
 	w.MustApply(acme, &command.PutRole{ID: "billing", RoleFields: directory.RoleFields{Name: "Billing"}})

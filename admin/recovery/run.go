@@ -18,28 +18,29 @@ import (
 // The outcomes of a step.
 const (
 	outcomeDone     = "done"
-	outcomeHeldBack = "chosen" // only if it is chosen
+	outcomeHeldBack = "chosen" // the step was held back because it was not selected
 	outcomeRefused  = "refused"
 	outcomeSkipped  = "skipped"
 	outcomeUntried  = "untried"
 )
 
-// recovery is one request. A preview differs from the action only in where commands go: see commit.
+// recovery holds the state of one recovery request. A preview differs from a real recovery only in where its commands
+// are applied; see commit.
 type recovery struct {
 	api.Recovery
 	service  *Service
 	call     api.Call
 	preview  bool
 	deadline time.Time
-	// heldBackDeadline ends the time for describing steps that were not chosen. Each request meets them again, so without a limit they
-	// could leave no time for the others.
+	// heldBackDeadline limits the time spent describing steps that were not selected. Every request encounters these
+	// steps again, so without a limit they could use up the time for the other steps.
 	heldBackDeadline time.Time
 
 	result  api.Recovered
-	copy    string          // the copy from which this request undid the deletion
-	touched map[string]bool // the items of the steps that were taken
-	retry   bool            // a step of this pass may succeed in the next
-	err     error           // ends the recovery, whereas a refusal ends only its step
+	copy    string          // name of the copy that this request used to undo the deletion
+	touched map[string]bool // keys of the steps that were applied
+	retry   bool            // whether a rejected step may succeed in the next pass
+	err     error           // an error that aborts the recovery; a rejected step does not
 }
 
 func (s *Service) preview(ctx context.Context, call api.Call, in api.Recovery) (api.Recovered, error) {
@@ -54,7 +55,7 @@ func (s *Service) recover(ctx context.Context, call api.Call, in api.Recovery) (
 	return r.result, err
 }
 
-// run undoes the deletion of the organization, if it was deleted, and then takes the steps from its current state to the backup's.
+// run recreates the organization if it was deleted, and then applies the steps that take it to its state in the backup.
 func (r *recovery) run(ctx context.Context) error {
 	s := r.service
 	r.deadline = s.Now().Add(requestTimeout)
@@ -68,7 +69,7 @@ func (r *recovery) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if view.Move(then.Record().ID).State == directory.MoveFrozen { // The long pause keeps the command line from waiting for it.
+	if view.Move(then.Record().ID).State == directory.MoveFrozen { // The long Retry-After keeps the CLI from waiting and retrying.
 		return directory.Unavailable(api.BackupLocationRetry, nil, "the organization is frozen for a move; finish or cancel the move first")
 	}
 	if o, exists := view.Organization(then.Record().ID); exists {
@@ -93,7 +94,8 @@ func (r *recovery) run(ctx context.Context) error {
 	return r.err
 }
 
-// openBackup returns the organization as the requested backup has it. Without a backup, that is the copy from its deletion.
+// openBackup returns the organization from the requested backup. If the request names no backup, it uses the copy that
+// was saved when the organization was deleted.
 func (r *recovery) openBackup(ctx, readCtx context.Context) (orgView, error) {
 	name := r.Backup
 	if name == "" {
@@ -114,17 +116,18 @@ func (r *recovery) openBackup(ctx, readCtx context.Context) (orgView, error) {
 	r.result.Backup = api.Backup(from)
 	then, err := r.service.open(readCtx, from, r.call.Organization)
 	if err == nil {
-		r.call.Organization = string(then.Record().ID) // The request may name its slug.
+		r.call.Organization = string(then.Record().ID) // The request may have used the slug instead of the ID.
 	}
 	return then, err
 }
 
-// latestView returns the newest view.
+// latestView returns a view that contains all acknowledged writes.
 func (s *Service) latestView(ctx context.Context) (*state.View, error) {
 	return s.Viewer.View(ctx, state.Confirmed())
 }
 
-// sweepExpired returns a view as the next command will find it: without what has expired since the last one.
+// sweepExpired returns the view as the next command would see it, without the records that have expired since the last
+// command.
 func (s *Service) sweepExpired(view *state.View) *state.View {
 	fork := view.Fork()
 	fork.Begin(directory.Time(s.Now().UnixMicro()))
@@ -132,7 +135,7 @@ func (s *Service) sweepExpired(view *state.View) *state.View {
 	return fork.Publish()
 }
 
-// extendDeadline leaves time for work after a slow read.
+// extendDeadline ensures that at least half of requestTimeout remains for work after a slow read of a backup.
 func (r *recovery) extendDeadline() {
 	if earliest := r.service.Now().Add(requestTimeout / 2); r.deadline.Before(earliest) {
 		r.deadline = earliest
@@ -141,10 +144,11 @@ func (r *recovery) extendDeadline() {
 
 func (r *recovery) isPastDeadline() bool { return r.service.Now().After(r.deadline) }
 
-// maxPasses limits how often the plan is run. A step can remove the obstacle of an earlier one, such as a team that has the same name.
+// maxPasses limits how often the plan is run. Several passes may be needed because a step can remove what blocked an
+// earlier step, such as a team with the same name.
 const maxPasses = 3
 
-// runSteps takes the steps that are chosen, and returns the organization after them.
+// runSteps runs the plan, and returns the resulting state of the organization.
 func (r *recovery) runSteps(ctx context.Context, then, now orgView) orgView {
 	r.touched = make(map[string]bool)
 	r.heldBackDeadline = r.deadline.Add(-r.deadline.Sub(r.service.Now()) / 2)
@@ -169,7 +173,8 @@ func (r *recovery) runSteps(ctx context.Context, then, now orgView) orgView {
 	return p.now
 }
 
-// runStep tries a step on a copy, which shows what it changes, and then commits it if it is chosen. It returns the organization after it.
+// runStep dry-runs a step to find out what it changes, and then commits it unless it is held back. It returns the
+// resulting state of the organization.
 func (r *recovery) runStep(ctx context.Context, now orgView, s step) orgView {
 	heldBack := s.optIn && !slices.Contains(r.Also, s.ID)
 	switch {
@@ -181,7 +186,7 @@ func (r *recovery) runStep(ctx context.Context, now orgView, s step) orgView {
 	case heldBack && r.service.Now().After(r.heldBackDeadline):
 		r.recordStep(s.RecoveryStep, outcomeHeldBack, s.Why)
 		return now
-	case !heldBack && r.isPastDeadline() && (r.preview || len(r.touched) > 0): // Every request of a recovery takes at least one step.
+	case !heldBack && r.isPastDeadline() && (r.preview || len(r.touched) > 0): // Outside a preview, each request applies at least one step.
 		r.postpone(s)
 		return now
 	}
@@ -214,20 +219,21 @@ func (r *recovery) runStep(ctx context.Context, now orgView, s step) orgView {
 	return now
 }
 
-// postpone counts a step for which there is no time. Only a preview lists it: the next request of a recovery takes it.
+// postpone counts a step that cannot run before the deadline. Only a preview lists such a step, because a real recovery
+// runs it in the next request.
 func (r *recovery) postpone(s step) {
 	if r.result.Left++; r.preview {
 		r.recordStep(s.RecoveryStep, outcomeUntried, "")
 	}
 }
 
-// handleStepError handles the error of a step, and returns the organization to continue with.
+// handleStepError handles the error from a step, and returns the state of the organization to continue with.
 func (r *recovery) handleStepError(ctx context.Context, now orgView, s step, err error) orgView {
 	refusal, ok := errors.AsType[*directory.Error](err)
 	switch {
 	case !ok || refusal.Kind == directory.KindUnavailable:
 		r.err = err
-	case refusal.Kind == directory.KindStale: // Somebody has changed the item meanwhile, so the next pass decides anew.
+	case refusal.Kind == directory.KindStale: // The item was changed concurrently, so the next pass plans it again.
 		r.result.Left++
 		var view *state.View
 		if view, r.err = r.service.latestView(ctx); r.err == nil {
@@ -244,12 +250,14 @@ func (r *recovery) dryRun(view *state.View, p command.Payload) (command.Result, 
 	return r.service.Try(view, r.newCommand(p))
 }
 
-// newCommand is the same for a preview and for the action. The right to restore includes the organization's owners.
+// newCommand builds the command for a payload, for both previews and real recoveries. It does not restrict changes to
+// owners, because the permission to restore an organization includes its owners.
 func (r *recovery) newCommand(p command.Payload) command.Command {
 	return command.Command{Organization: directory.OrganizationID(r.call.Organization), Actor: r.call.Actor, Payload: p}
 }
 
-// commit applies a command to the ledger, or in a preview to a copy, and returns the view after it.
+// commit applies a command and returns the resulting view. In a preview, it applies the command to a copy instead of
+// the ledger.
 func (r *recovery) commit(ctx context.Context, view *state.View, p command.Payload) (*state.View, error) {
 	if r.preview {
 		result, next := r.dryRun(view, p)
@@ -262,8 +270,8 @@ func (r *recovery) commit(ctx context.Context, view *state.View, p command.Paylo
 	return r.service.Viewer.View(ctx, state.AtLeast(result.Seq))
 }
 
-// prepareUndo takes a backup before the first step. A copy from which the organization has just returned serves as well. A region in
-// quiet mode writes no backups.
+// prepareUndo takes a backup before the first step, so that the recovery can be undone. If the organization was just
+// recreated from a copy, that copy is used instead. No backup is taken in quiet mode.
 func (r *recovery) prepareUndo(ctx context.Context, now *state.View) error {
 	switch {
 	case r.WithoutUndo:
@@ -280,7 +288,8 @@ func (r *recovery) prepareUndo(ctx context.Context, now *state.View) error {
 	return nil
 }
 
-// undoSelections returns the ids that an undo needs in also. It leaves out items that this request has not changed: others have revoked those.
+// undoSelections returns the IDs that a request must list in "also" to undo this recovery. It omits items that this
+// request did not change, because another caller revoked those.
 func (r *recovery) undoSelections(before, after orgView) (ids []string) {
 	p := planner{then: before, now: after, exactly: true, apply: func(now orgView, s step) orgView {
 		if s.optIn && r.touched[s.key()] {
@@ -295,7 +304,7 @@ func (r *recovery) undoSelections(before, after orgView) (ids []string) {
 
 func (r *recovery) findOrg(view *state.View) (orgView, error) { return r.findOrgOr(view, orgView{}) }
 
-// findOrgOr returns the organization in a view. If it is gone, it returns the fallback with the error.
+// findOrgOr returns the organization in a view. If the organization no longer exists, it returns fallback and an error.
 func (r *recovery) findOrgOr(view *state.View, fallback orgView) (orgView, error) {
 	o, err := ledger.FindOrganization(view, r.call)
 	if err != nil {

@@ -7,15 +7,16 @@ import (
 	"domicile/fsm/command"
 )
 
-// safeguard is a field of a T that may have been changed for safety. If the backup's value is weaker, it returns only if it is chosen.
+// safeguard describes a field of T that may have been changed to tighten security. If the value in the backup is less
+// strict, it is restored only if it is selected.
 type safeguard[T any] struct {
-	id      string // of its step
+	id      string // ID of the step that restores the field
 	reason  string
 	weakens func(current, old *T) bool
 	copy    func(to, from *T)
 }
 
-// newSafeguard returns the safeguard of one field.
+// newSafeguard returns a safeguard for a single field.
 func newSafeguard[T, V any](id, reason string, field func(*T) *V, weakens func(current, old V) bool) safeguard[T] {
 	return safeguard[T]{
 		id: id, reason: reason,
@@ -24,10 +25,11 @@ func newSafeguard[T, V any](id, reason string, field func(*T) *V, weakens func(c
 	}
 }
 
-// reasonStricter is why most safeguards wait.
+// reasonStricter is the usual reason for holding back a step that restores a safeguard.
 const reasonStricter = "this setting is stricter now"
 
-// restoreFields restores a record in one step for all fields that weaken nothing, and in one step for each safeguard that is chosen.
+// restoreFields plans one step that restores all fields of a record that do not weaken security, and a separate step,
+// which must be selected, for each field that does.
 func restoreFields[T any](p *planner, base step, old T, guards []safeguard[T], current func() T, put func(T) command.Payload) {
 	base.item = base.ID
 	now, next := current(), old
@@ -51,15 +53,16 @@ func restoreFields[T any](p *planner, base step, old T, guards []safeguard[T], c
 func turnsOn(current, old bool) bool  { return old && !current }
 func turnsOff(current, old bool) bool { return current && !old }
 
-// raisesLimit compares limits for which 0 means none.
+// raisesLimit reports whether restoring old would raise the limit. Zero means no limit.
 func raisesLimit[N ~int64](current, old N) bool { return current != 0 && (old == 0 || old > current) }
 
-// addsItems reports whether old has an item that current lacks.
+// addsItems reports whether old contains an item that is not in current.
 func addsItems(current, old []string) bool {
 	return slices.ContainsFunc(old, func(item string) bool { return !slices.Contains(current, item) })
 }
 
-// allowsMore compares lists of what is allowed, for which an empty list allows everything.
+// allowsMore reports whether the allowlist old permits anything that current does not. An empty list permits
+// everything.
 func allowsMore(current, old []string) bool {
 	return len(current) > 0 && (len(old) == 0 || addsItems(current, old))
 }

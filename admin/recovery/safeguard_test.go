@@ -83,7 +83,7 @@ func TestRecover_holdsBackDeletedResourceWithAReplacedSecret(t *testing.T) {
 	w.wantState(deleted)
 }
 
-// The undo of a restore that tightened or revoked something names what it needs.
+// If a recovery tightens a setting or revokes a credential, its result lists the IDs that an undo must select.
 func TestRecover_undoRestoresWhatTheRecoveryRevoked(t *testing.T) {
 	w := newWorld(t)
 	w.changeSettings(func(s *settings) { s.SingleToken, s.SignIn.RequireSSO, s.Withheld = true, true, []string{"title"} })

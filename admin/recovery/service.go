@@ -19,12 +19,13 @@ import (
 	"domicile/internal/collections"
 )
 
-// Service deletes organizations, and restores them from backups. It is safe for concurrent use. Its errors are *directory.Error.
+// Service deletes organizations and restores them from backups. It is safe for concurrent use. Its errors are of type
+// *directory.Error.
 type Service struct {
 	ledger.Ledger
-	Backups *backup.Store // nil: the region keeps none
+	Backups *backup.Store // nil if backups are disabled
 	Take    backup.TakeFunc
-	Write   func(io.Writer, *state.View) error // writes a view in the format of a backup
+	Write   func(io.Writer, *state.View) error // writes a view in the backup format
 	Now     func() time.Time
 	Logger  *slog.Logger
 
@@ -32,20 +33,22 @@ type Service struct {
 	cache []*backupRead // guarded by mu
 }
 
-// backupRead is an organization as a backup has it. It is kept for the requests that come next: a large backup takes a while to read.
+// backupRead is a pending or completed read of one organization from a backup. It is cached for subsequent requests,
+// because large backups are slow to read.
 type backupRead struct {
 	backup       backup.Backup
-	organization string        // its id or, if it was deleted, its slug
-	done         chan struct{} // closed once it was read; the other fields are valid then
+	organization string        // ID, or slug if the organization was deleted
+	done         chan struct{} // closed when view and err are set
 	view         *state.View
 	err          error
 }
 
 const (
 	cacheTTL = 10 * time.Minute
-	// requestTimeout is how long one request works on a recovery, or waits for a backup. After that, the response reports the progress.
+	// requestTimeout limits how long one request works on a recovery or waits for a backup to be read. When it passes,
+	// the response reports the progress so far.
 	requestTimeout = 10 * time.Second
-	// maxCachedReads leaves room for a backup and the copy of a deleted organization.
+	// maxCachedReads is large enough for one backup and the copy of a deleted organization.
 	maxCachedReads = 2
 )
 
@@ -63,12 +66,13 @@ func (s *Service) list(ctx context.Context, _ api.Call, _ api.None) (api.Backups
 	return api.Backups{Backups: collections.Map(found, func(b backup.Backup) api.Backup { return api.Backup{Name: b.Name, At: b.At} })}, nil
 }
 
-// listBackups lists the backups, the newest first.
+// listBackups returns the backups, newest first.
 func (s *Service) listBackups(ctx context.Context) ([]backup.Backup, error) {
 	return List(ctx, s.Backups)
 }
 
-// List returns the backups in a store, the newest first, with an error for the caller of the API. The store is nil if none is configured.
+// List returns the backups in a store, newest first. The store is nil if backups are disabled. Errors are suitable for
+// API responses.
 func List(ctx context.Context, store *backup.Store) ([]backup.Backup, error) {
 	if store == nil {
 		return nil, directory.Errorf(directory.KindConflict, "", "the region keeps no backups: name a place for them in backup.to of the nodes' configuration")
@@ -80,12 +84,14 @@ func List(ctx context.Context, store *backup.Store) ([]backup.Backup, error) {
 	return found, nil
 }
 
-// Unavailable is the API's error for a failure of the backup location. Only operators get it, so it names the cause.
+// Unavailable returns the API error for a failure of the backup location. The message includes the cause, because only
+// operators see it.
 func Unavailable(cause error) error {
 	return directory.Unavailable(api.BackupLocationRetry, nil, "the backup location is not available: %s", cause)
 }
 
-// findBackup finds a backup or a copy by its name, or the last backup before a time.
+// findBackup returns the backup or copy with the given name. If wanted is a time, it returns the last backup before
+// that time.
 func (s *Service) findBackup(ctx context.Context, wanted string) (backup.Backup, error) {
 	found, err := s.listBackups(ctx)
 	if err != nil {
@@ -101,7 +107,7 @@ func (s *Service) findBackup(ctx context.Context, wanted string) (backup.Backup,
 	return found[i], nil
 }
 
-// open returns an organization as a backup has it. If ctx ends first, the caller is told to retry.
+// open reads an organization from a backup. If ctx is done first, it returns an error that asks the caller to retry.
 func (s *Service) open(ctx context.Context, from backup.Backup, name string) (orgView, error) {
 	read := s.startRead(from, name)
 	select {
@@ -110,7 +116,7 @@ func (s *Service) open(ctx context.Context, from backup.Backup, name string) (or
 		return orgView{}, directory.Unavailable(time.Second, nil, "the backup is still being read; try again")
 	}
 	if read.err != nil {
-		s.evict(read) // the place may answer next time
+		s.evict(read) // the backup location may be available next time
 	}
 	switch {
 	case errors.Is(read.err, fs.ErrNotExist) && backup.IsCopy(from.Name):
@@ -126,8 +132,8 @@ func (s *Service) open(ctx context.Context, from backup.Backup, name string) (or
 	return orgView{}, directory.Errorf(directory.KindNotFound, "backup", "the backup has no organization %s", name)
 }
 
-// startRead returns the current or a recent read of a backup. The read continues after the caller has gone, because the caller will
-// retry.
+// startRead returns the cached read of an organization from a backup, or starts a new one. The read continues if the
+// request ends, because the caller is expected to retry.
 func (s *Service) startRead(from backup.Backup, name string) *backupRead {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -9,8 +9,8 @@ import (
 
 type settings = directory.OrganizationFields
 
-// restoreSettings restores the organization's settings. The operator's decisions stay: slug, plan, suspension, SCIM, reference id. So do
-// the root user's and the break-glass addresses.
+// restoreSettings restores the organization's settings. It keeps the current values of the settings that the operator
+// controls (slug, plan, suspension, SCIM and reference ID), the root user's address, and the break-glass addresses.
 func (p *planner) restoreSettings() {
 	old, current := p.then.Record().OrganizationFields, p.now.Record().OrganizationFields
 	old.Slug, old.Plan, old.Suspended, old.Profile = current.Slug, current.Plan, current.Suspended, current.Profile
@@ -58,8 +58,8 @@ func removeString(list []string, item string) []string {
 	return slices.DeleteFunc(slices.Clone(list), func(other string) bool { return other == item })
 }
 
-// restoreDomains restores claims with their DNS record, which is verified again. A domain itself returns without a proof, so only if it
-// is chosen.
+// restoreDomains restores domain claims with their DNS challenges, which are then verified again. A domain itself would
+// be restored without verification, so it is restored only if it is selected.
 func (p *planner) restoreDomains() {
 	for old := range p.then.Domains() {
 		if _, exists := p.now.Domain(old.Name); !exists {

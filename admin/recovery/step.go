@@ -10,19 +10,19 @@ import (
 	"domicile/internal/api"
 )
 
-// step restores, reverts or removes one item, or one field of it.
+// step restores, reverts or removes one item, or one field of an item.
 type step struct {
 	api.RecoveryStep
-	payload command.Payload // nil: the step is only listed, with its Why
-	optIn   bool            // it is taken only if it is chosen by its id
-	remark  string          // is shown if the step is taken
-	item    string          // what the step changes, if that is not its id
+	payload command.Payload // nil if the step is only reported, with the reason in Why
+	optIn   bool            // whether the step runs only if it is selected by ID
+	remark  string          // reported if the step is applied
+	item    string          // the item that the step changes, if different from ID
 
-	values func(orgView) []fieldValue       // the fields that the command's audit row does not have
-	widens func(before, after orgView) bool // nil: the plan has set Widens
+	values func(orgView) []fieldValue       // returns fields that the command's audit row lacks
+	widens func(before, after orgView) bool // nil if the planner sets Widens directly
 }
 
-// The actions of a step.
+// The kinds of change that a step makes.
 const (
 	changeRestore = "returns"
 	changeRevert  = "changes"
@@ -33,23 +33,24 @@ func newStep[ID ~string](change string, id ID, name string, payload command.Payl
 	return step{RecoveryStep: api.RecoveryStep{Change: change, ID: string(id), Name: name}, payload: payload}
 }
 
-// requireOptIn marks a step that would undo something that the identity provider did, or that was done for safety.
+// requireOptIn makes the step run only if the caller selects it. It is used for steps that would undo a change by the
+// identity provider or a change that tightened security.
 func (s step) requireOptIn(reason string) step {
 	s.Why, s.optIn = reason, true
 	s.Widens = s.Widens || s.Change != changeRemove
 	return s
 }
 
-// withFields adds fields to those of the audit log.
+// withFields makes the step report the given fields in addition to those from the audit log.
 func (s step) withFields(values func(orgView) []fieldValue) step {
 	s.values = values
 	return s
 }
 
-// key is equal for all steps that change the same item.
+// key returns a string that is the same for all steps that change the same item.
 func (s step) key() string { return s.Part + "/" + cmp.Or(s.item, s.ID) }
 
-// fieldValue is a field of an item.
+// fieldValue is the name and formatted value of one field of an item.
 type fieldValue struct {
 	field, text string
 	hidden      bool
@@ -59,14 +60,14 @@ func visibleField(field string, items ...string) fieldValue {
 	return fieldValue{field: field, text: strings.Join(items, ", ")}
 }
 
-// hiddenField is a value of which only the fact that it changes is shown.
+// hiddenField returns a field that is reported as changed without revealing its value.
 func hiddenField(field, text string) fieldValue { return fieldValue{field, text, true} }
 
-// maxValueLen limits the length of a value, in bytes.
+// maxValueLen is the maximum length of a reported value, in bytes.
 const maxValueLen = 2000
 
-// describe fills in what the step changes, from the organization before and after its command. Most fields are those of the audit row
-// that the command has written, which has no secrets.
+// describe fills in the fields that the step changes, given the organization before and after its command. Most fields
+// come from the command's audit row, which contains no secrets.
 func (s *step) describe(before, after orgView) {
 	for row := range after.AuditFrom(after.region.Seq()) {
 		for _, c := range row.Changes {

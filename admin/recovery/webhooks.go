@@ -9,7 +9,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// restoreWebhooks tells a receiver to read a snapshot if it has missed events: its webhook was deleted, or had another address.
+// restoreWebhooks restores deleted and changed webhooks. If a receiver has missed events because its webhook was
+// deleted or had a different URL, it is told to read a snapshot.
 func (p *planner) restoreWebhooks() {
 	for old := range p.then.region.WebhooksOf(p.now.Record().ID) {
 		if current, exists := p.now.region.Webhook(old.Organization, old.ID); exists {
@@ -36,7 +37,7 @@ func (p *planner) restoreWebhook(old, current *directory.Webhook) {
 		copy:    func(to, from *fields) { to.Secret, to.Previous = from.Secret, from.Previous },
 	}
 	wanted, now := webhookFields(old), webhookFields(current)
-	if old.Version == current.Version || !secret.weakens(&now, &wanted) { // Resealing changes a secret's bytes, and not the version.
+	if old.Version == current.Version || !secret.weakens(&now, &wanted) { // Re-encryption changes a secret's bytes, but not the version.
 		secret.copy(&wanted, &now)
 	}
 	guards := []safeguard[fields]{
@@ -46,7 +47,7 @@ func (p *planner) restoreWebhook(old, current *directory.Webhook) {
 		newSafeguard(id+"attributes", reasonStricter, func(w *fields) *[]string { return &w.Attributes }, addsItems),
 		newSafeguard(string(old.ID), "this webhook is paused", func(w *fields) *bool { return &w.Paused }, turnsOff),
 	}
-	latest := func() *directory.Webhook { // A webhook that is deleted meanwhile keeps its version, so the ledger refuses the step.
+	latest := func() *directory.Webhook { // If the webhook was just deleted, use its last version, so that the ledger rejects the step.
 		if w, ok := p.now.region.Webhook(old.Organization, old.ID); ok {
 			return w
 		}
@@ -60,7 +61,8 @@ func (p *planner) restoreWebhook(old, current *directory.Webhook) {
 	})
 }
 
-// sendsMore compares lists of event types. An empty list stands for all types except those of logs.
+// sendsMore reports whether the list old subscribes to event types that current does not. An empty list means all types
+// except log events.
 func sendsMore(current, old []string) bool {
 	now := directory.Webhook{WebhookFields: directory.WebhookFields{Types: current}}
 	return len(old) == 0 && len(current) > 0 || slices.ContainsFunc(old, func(eventType string) bool { return !now.Wants(eventType) })
@@ -78,7 +80,8 @@ func webhookFields(w *directory.Webhook) command.PutWebhook {
 	return command.PutWebhook{ID: w.ID, WebhookFields: w.WebhookFields, Secret: w.Secret, Previous: w.Previous}
 }
 
-// webhookStep also shows a change of the address's path. The audit log omits the path, because it may contain a secret.
+// webhookStep returns a step for a webhook. It also reports that the URL changed if only the path differs. The audit
+// log omits the path, because it may contain a secret.
 func webhookStep(change string, w *directory.Webhook, payload command.Payload) step {
 	return newStep(change, w.ID, w.Name, payload).withFields(func(org orgView) []fieldValue {
 		return []fieldValue{hiddenField("url", orZero(org.region.Webhook(w.Organization, w.ID)).URL)}

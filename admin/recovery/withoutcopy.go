@@ -10,18 +10,19 @@ import (
 	"domicile/fsm/state"
 )
 
-// draft is a deleted organization from a backup that stands in for its copy. What was revoked since, or may have been, is taken away from
-// it. The ordinary plan then offers these things again, as steps that must be chosen.
+// draft is a deleted organization that is recreated from a backup because it has no copy. Everything that was or may
+// have been revoked since the backup is removed from the draft. The regular plan then offers those items as steps that
+// must be selected.
 type draft struct {
 	fork      *state.State
 	o         *state.Organization
 	tombstone *directory.Tombstone
 	now       *state.View
-	unchanged map[directory.Hash]bool // fingerprints of what the organization had in the end
+	unchanged map[directory.Hash]bool // fingerprints of the organization's items when it was deleted
 	doubts    []string
 }
 
-// checkBackupUsable returns an error unless the tombstone knows who was erased since the backup.
+// checkBackupUsable returns an error unless the tombstone records all erasures since the backup.
 func checkBackupUsable(then orgView, t *directory.Tombstone) error {
 	beforeArrival := then.region.At() < t.Arrived || then.region.At() == t.Arrived && then.IsTestCopy()
 	if t.Deleted == 0 || then.region.Level() < command.SeventhLevel || beforeArrival {
@@ -31,7 +32,8 @@ func checkBackupUsable(then orgView, t *directory.Tombstone) error {
 	return nil
 }
 
-// applyTombstone applies the tombstone to a backup, and returns what may have changed since the backup.
+// applyTombstone removes from a draft what the tombstone shows to be revoked. It returns warnings about what may have
+// changed since the backup.
 func applyTombstone(fork *state.State, o *state.Organization, t *directory.Tombstone, now *state.View) []string {
 	d := draft{fork: fork, o: o, tombstone: t, now: now, unchanged: make(map[directory.Hash]bool, len(t.Credentials))}
 	for _, hash := range t.Credentials {
@@ -103,8 +105,8 @@ func (d *draft) reconcileUsers() {
 	}
 }
 
-// isAddressUncertain reports whether a user's address in the backup may be somebody else's by now. A tombstone from before level 10 cannot
-// tell, so the doubt is then limited to owners and administrators.
+// isAddressUncertain reports whether a user's email address in the backup may now belong to someone else. Tombstones
+// from before level 10 lack this information, so for them it returns true only for owners and administrators.
 func (d *draft) isAddressUncertain(user *directory.User) bool {
 	if user.Source != directory.SourceInvited && user.Source != directory.SourceJIT {
 		return false
@@ -115,7 +117,8 @@ func (d *draft) isAddressUncertain(user *directory.User) bool {
 	return d.o.Access(user, d.now.At()).Role.Rank() > directory.RoleMember.Rank()
 }
 
-// endRestoredAccess ends access that was restored from a loss. It is temporary, and may have ended since the backup.
+// endRestoredAccess ends a user's access that was restored from a loss. Such access is temporary and may have ended
+// since the backup.
 func (d *draft) endRestoredAccess(user *directory.User) {
 	ended := d.o.RemoveRestoredFromLoss(0, user.Number)
 	if d.fork.DropRestoredGrants(d.o, 0, user.Number, func(*directory.Grant) bool { return true }) || ended {
@@ -165,7 +168,7 @@ func (d *draft) reconcileSettings() {
 	d.fork.PutOrganization(&org)
 }
 
-// withholdAll extends a list of withheld attributes by all that a recipient would get.
+// withholdAll extends a list of withheld attributes with every attribute that one of the recipients would receive.
 func withholdAll(withheld []string, recipients []state.Recipient) []string {
 	withheld = slices.Clip(withheld)
 	for _, recipient := range recipients {

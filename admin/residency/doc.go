@@ -1,5 +1,5 @@
-// Package residency tells an auditor where a region's data is: on which nodes, under which keys, and whom the nodes call. It also seals stored
-// secrets with a new key.
+// Package residency reports to auditors where a region's data is: which nodes store it, which keys encrypt it, and
+// which hosts the nodes connect to. It also re-encrypts stored secrets with a new key.
 //
-// It never guesses: a node or a backup that does not answer is named as unknown.
+// A report never guesses. Nodes that do not respond and backups that cannot be read are listed as unknown.
 package residency

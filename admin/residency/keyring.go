@@ -16,14 +16,15 @@ func (s *Service) getKeyring(ctx context.Context, call api.Call, none api.None) 
 	return report.Keyring, err
 }
 
-// backupInventory are the scheduled backups, and the copies of deleted organizations.
+// backupInventory describes the scheduled backups and the copies of deleted organizations.
 type backupInventory struct {
 	list    []api.Backup
-	keys    []string // of each that says so
+	keys    []string // key IDs of all readable backups
 	unknown []string
 }
 
-// inspectBackups reads the key ids of each backup. It does so in a goroutine, because a hanging mount ignores contexts.
+// inspectBackups lists the backups and reads their key IDs. It does the work in a goroutine, because I/O on a hung
+// mount ignores context cancellation.
 func (s *Service) inspectBackups(ctx context.Context) backupInventory {
 	if s.Backups == nil {
 		return backupInventory{}
@@ -116,8 +117,8 @@ func (s *Service) reseal(ctx context.Context, call api.Call, none api.None) (api
 	return s.getKeyring(ctx, call, none)
 }
 
-// buildReseal re-encrypts an owner's secrets that are under other keys. A secret that cannot be opened stays, and is still counted under
-// its key.
+// buildReseal returns a command that re-encrypts an organization's secrets with the active key. A secret that cannot be
+// decrypted is left unchanged, and is still counted under its old key.
 func (s *Service) buildReseal(view *state.View, owner directory.OrganizationID) *command.Reseal {
 	p := new(command.Reseal)
 	for _, old := range view.Secrets(owner) {

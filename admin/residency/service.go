@@ -16,23 +16,25 @@ import (
 	"domicile/internal/seal"
 )
 
-// Nodes are those of the region.
+// Nodes gives access to the nodes of the region.
 type Nodes interface {
-	// Survey lists the nodes of the region as the node that is asked knows them, each with its state.
+	// Survey returns the nodes of the region and their states, as seen by the local node.
 	Survey(ctx context.Context) []directory.Member
-	// Describe returns a member's api.NodeReport as JSON, with some of its destinations from a position on; none: that was the end.
+	// Describe returns a node's api.NodeReport as JSON. The report contains one page of the node's outbound
+	// destinations, starting at index from. An empty page marks the end.
 	Describe(ctx context.Context, member directory.Member, from int) ([]byte, error)
-	// Sign makes a text a statement of this node, see seal.Statement.
+	// Sign signs text as this node. See seal.Statement.
 	Sign(text []byte) ([]byte, error)
 }
 
-// Service is safe for concurrent use. Its errors are *directory.Error.
+// Service creates residency reports and re-encrypts secrets. It is safe for concurrent use. Its errors are of type
+// *directory.Error.
 type Service struct {
 	ledger.Ledger
 	Nodes   Nodes
 	Keyring *seal.Keyring
 	Region  directory.Region
-	Backups *backup.Store // nil: the region keeps none
+	Backups *backup.Store // nil if backups are disabled
 }
 
 // Operations lists the API operations that the service runs.
@@ -41,10 +43,10 @@ func (s *Service) Operations() []api.Handler {
 	return []api.Handler{api.Bind(do.GetResidency, s.report), api.Bind(do.SaveResidency, s.downloadReport), api.Bind(do.GetKeyring, s.getKeyring), api.Bind(do.Reseal, s.reseal)}
 }
 
-// transferEvents are the events of the region's audit log that record a transfer of data.
+// transferEvents lists the events in the region's audit log that record a data transfer.
 var transferEvents = []string{"backup.taken", "archive.taken", "archive.copied", directory.AuditOrganizationMoved, "organization.arrived", "organization.copied"}
 
-// reportTimeout is how long the nodes and the backup store have to answer for a report.
+// reportTimeout is how long a report waits for the nodes, and again for the backup location.
 const reportTimeout = 8 * time.Second
 
 func (s *Service) report(ctx context.Context, _ api.Call, _ api.None) (api.Residency, error) {

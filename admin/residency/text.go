@@ -24,7 +24,7 @@ func (s *Service) downloadReport(ctx context.Context, call api.Call, none api.No
 	return api.NewFileDownload("residency-"+report.Region+".txt", signed), err
 }
 
-// reportWriter is a text of tables.
+// reportWriter builds a plain-text report from tables.
 type reportWriter struct{ bytes.Buffer }
 
 func formatReport(r *api.Residency) []byte {
@@ -80,11 +80,12 @@ func (p *reportWriter) writeTable(title string, rows [][]any, headers ...any) {
 	for _, row := range rows {
 		fmt.Fprintln(columns, "  "+strings.Join(collections.Map(row, formatCell), "\t"))
 	}
-	_ = columns.Flush() // into memory
+	_ = columns.Flush() // writes to a buffer cannot fail
 	p.WriteString("\n")
 }
 
-// formatCell writes a value so that no name can add a line or a column.
+// formatCell formats a value for a table. It escapes control characters, so that a value cannot inject a line or a
+// column.
 func formatCell(value any) string {
 	switch v := value.(type) {
 	case *time.Time:

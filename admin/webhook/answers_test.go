@@ -21,12 +21,13 @@ import (
 	"domicile/internal/api"
 )
 
-// dedupReceiver is a receiver that keeps the rules of Standard Webhooks: it drops what has an id that it knows, and else believes what comes.
+// dedupReceiver is a receiver that follows Standard Webhooks. It drops events whose ID it has already seen, and applies
+// all others.
 type dedupReceiver struct {
 	mu      sync.Mutex
 	seen    map[string]bool
 	active  map[string]bool
-	changes []string // of who is active, in their order
+	changes []string // activations and deactivations, in order
 	last    string
 	reject  func(api.Event) bool
 }
@@ -64,7 +65,7 @@ func (k *dedupReceiver) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	k.active[event.User.ID] = is
 }
 
-// waitFor waits for something to be so.
+// waitFor polls cond until it is true, and fails the test after 15 seconds.
 func (k *dedupReceiver) waitFor(t *testing.T, what string, cond func() bool) {
 	t.Helper()
 	for range 1500 {
@@ -85,7 +86,8 @@ func (w *world) replaceUser(name, title string, active bool) {
 	}})
 }
 
-// A deactivated person stays so at a receiver that drops duplicates: an early copy has its own id, and the event is sent again in its turn.
+// A deactivated user stays deactivated at a receiver that drops duplicates, because the early copy of the event has its
+// own ID and the event is sent again in order.
 func TestWebhook_deactivationWinsAtDeduplicatingReceiver(t *testing.T) {
 	w := newWorld(t)
 	k, r := newDedupReceiver(t)
@@ -95,18 +97,18 @@ func TestWebhook_deactivationWinsAtDeduplicatingReceiver(t *testing.T) {
 	w.createUser("alan")
 	w.create(t, r, "user.")
 	w.createUser("poison")
-	w.replaceUser("ada", "Ada", true) // says that she is active
+	w.replaceUser("ada", "Ada", true) // this event reports her as active
 	w.replaceUser("alan", "Alan", true)
 	w.replaceUser("alan", "Alan", false)
 	w.createUser("venom")
 	w.replaceUser("ada", "Ada", false)
-	w.replaceUser("alan", "Alan", true) // comes back: nothing passes that would take that away
+	w.replaceUser("alan", "Alan", true) // reactivated, so his deactivation must not be expedited
 	w.startSenders(t)
 	k.waitFor(t, "the deactivation passes the refused event", func() bool { return k.last == "user.deactivated ada" })
 	k.mu.Lock()
 	delete(poison, "poison")
 	k.mu.Unlock()
-	// The older event makes her active for a moment, while the next one is refused: the deactivation passes again.
+	// The older event briefly reactivates her. Because the next event is rejected, the deactivation is expedited again.
 	k.waitFor(t, "the older event comes", func() bool { return slices.Contains(k.changes, "user.updated ada") })
 	k.waitFor(t, "the deactivation passes again", func() bool { return !k.active["ada"] })
 	k.mu.Lock()
@@ -118,7 +120,7 @@ func TestWebhook_deactivationWinsAtDeduplicatingReceiver(t *testing.T) {
 	}
 }
 
-// A reader that continues the feed from the id of an early copy misses nothing.
+// A client that resumes the feed from the ID of an expedited event misses nothing.
 func TestWebhook_expeditedEventIDIsAValidCursor(t *testing.T) {
 	w := newWorld(t)
 	ids := make(chan string, 100)
@@ -144,7 +146,8 @@ func TestWebhook_expeditedEventIDIsAValidCursor(t *testing.T) {
 	}
 }
 
-// newFixedReceiver is a receiver that says the same each time, and notes when it was asked.
+// newFixedReceiver returns a receiver that always sends the given status and headers, and a channel that gets the time
+// of each request. A header value that is a duration is sent as a date that far in the future.
 func newFixedReceiver(t *testing.T, status int, header ...string) (*receiver, chan time.Time) {
 	requests := make(chan time.Time, 100)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -162,7 +165,7 @@ func newFixedReceiver(t *testing.T, status int, header ...string) (*receiver, ch
 	return &receiver{Server: server}, requests
 }
 
-// A receiver that answers 410 gets nothing more; its owner is told, and restarts it in one step.
+// After a 410 response, the webhook is paused and its owner is notified. A single update resumes it.
 func TestWebhook_pausesAfterStatusGone(t *testing.T) {
 	w := newWorld(t)
 	r, requests := newFixedReceiver(t, http.StatusGone)
@@ -207,8 +210,7 @@ func TestWebhook_pausesAfterStatusGone(t *testing.T) {
 	<-requests
 }
 
-// A receiver that asks for a pause gets it, from the next leader too, whatever happens meanwhile; a change of the webhook ends the
-// pause.
+// Retry-After is honored by the next leader too, even for events that end access. Changing the webhook ends the wait.
 func TestWebhook_honorsRetryAfter(t *testing.T) {
 	for name, c := range map[string]struct {
 		status   int
@@ -216,7 +218,7 @@ func TestWebhook_honorsRetryAfter(t *testing.T) {
 		minDelay time.Duration
 	}{
 		"seconds":        {http.StatusTooManyRequests, "3", 3 * time.Second},
-		"a date":         {http.StatusServiceUnavailable, "4s", 3 * time.Second}, // dates have whole seconds
+		"a date":         {http.StatusServiceUnavailable, "4s", 3 * time.Second}, // dates are truncated to seconds
 		"an hour":        {http.StatusServiceUnavailable, "3600", time.Hour},
 		"beyond a bound": {http.StatusTooManyRequests, "99999999999999999999", time.Hour},
 	} {
@@ -241,8 +243,8 @@ func TestWebhook_honorsRetryAfter(t *testing.T) {
 				t.Fatalf("the pause is %v, want %s", hook.Resume, c.minDelay)
 			}
 			stop()
-			w.ledger.MustApply(acme, &command.DeleteUser{ID: "ada"}) // would pass at once
-			w.startStoppableSenders(t)                               // the next leader
+			w.ledger.MustApply(acme, &command.DeleteUser{ID: "ada"}) // would normally be expedited
+			w.startStoppableSenders(t)                               // simulates the next leader
 			if c.minDelay == time.Hour {
 				select {
 				case <-requests:
@@ -262,10 +264,10 @@ func TestWebhook_honorsRetryAfter(t *testing.T) {
 	}
 }
 
-// Beside a redirect stands where it leads, without what may be secret in that.
+// The result of a delivery reports the target of a redirect, without its credentials and query.
 func TestWebhook_reportsRedirectTargetWithoutSecrets(t *testing.T) {
 	w := newWorld(t)
-	w.HTTP = &http.Client{CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }} // as the guarded way out
+	w.HTTP = &http.Client{CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }} // like the egress client
 	target := newReceiver(t)
 	r, _ := newFixedReceiver(t, http.StatusMovedPermanently, "Location", strings.Replace(target.URL, "//", "//us:er@", 1)+"/events?key=1")
 	created := w.create(t, r)
@@ -275,7 +277,8 @@ func TestWebhook_reportsRedirectTargetWithoutSecrets(t *testing.T) {
 	}
 }
 
-// An address with a name and password is refused at once, also where a webhook is changed; one that has it already can be paused.
+// A URL with a user name or password is rejected on create and on update. An existing webhook with such a URL can still
+// be paused.
 func TestWebhook_rejectsCredentialsInURL(t *testing.T) {
 	w, r := newWorld(t), newReceiver(t)
 	created := w.create(t, r)
@@ -296,11 +299,11 @@ func TestWebhook_rejectsCredentialsInURL(t *testing.T) {
 	}
 }
 
-// Signatures are over the body as it comes, in which JSON escapes some characters, and the manual says so.
+// The signature covers the raw body, in which JSON escapes some characters. The manual must point this out.
 func TestWebhook_signsRawBody(t *testing.T) {
 	w := newWorld(t)
 	secret := make(chan []byte, 1)
-	valid := make(chan [2]bool, 1) // over the raw body, and over the same JSON serialized again
+	valid := make(chan [2]bool, 1) // for the raw body and for the re-encoded JSON
 	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		var reencoded bytes.Buffer

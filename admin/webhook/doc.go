@@ -1,4 +1,4 @@
-// Package webhook sends signed JSON to addresses that customers choose (Standard Webhooks), and delivers the event feed:
-// each event at least once, in order.
-// It never sends an event that is not in the feed.
+// Package webhook delivers the event feed to URLs that customers configure, as JSON that is signed according to
+// Standard Webhooks. Each event is delivered at least once, in order. Apart from test events and snapshot notices, it
+// sends only events from the feed.
 package webhook

@@ -12,21 +12,21 @@ import (
 	"time"
 )
 
-// Payload is the content of one POST.
+// Payload is the content of one webhook request.
 type Payload struct {
-	ID   string // the same each time it is tried
+	ID   string // stays the same across retries
 	Body []byte
 }
 
-// Response is a receiver's response.
+// Response holds the relevant parts of a receiver's response.
 type Response struct {
 	Status     int
-	RetryAfter time.Duration // from Retry-After; 0: not given
-	Location   string        // the target of a redirect, which is not followed
+	RetryAfter time.Duration // zero if there was no Retry-After header
+	Location   string        // target of a redirect; redirects are not followed
 }
 
-// Post makes one attempt, signed with each key, and returns the response, or an error if there was none. The error never contains the
-// address, which may hold a password.
+// Post sends a payload once, signed with each of the keys. It returns an error only if there was no response. The error
+// never contains the URL, which may include a password.
 func Post(ctx context.Context, client *http.Client, address string, keys []Key, now time.Time, payload Payload) (Response, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, address, bytes.NewReader(payload.Body))
 	if err != nil {
@@ -42,15 +42,16 @@ func Post(ctx context.Context, client *http.Client, address string, keys []Key, 
 		return Response{}, err
 	}
 	defer response.Body.Close()
-	_, _ = io.Copy(io.Discard, io.LimitReader(response.Body, 64<<10)) // so that the connection can be used again
+	_, _ = io.Copy(io.Discard, io.LimitReader(response.Body, 64<<10)) // drain the body so that the connection can be reused
 	return Response{Status: response.StatusCode, RetryAfter: parseRetryAfter(response.Header, now), Location: redirectTarget(response)}, nil
 }
 
-// parseRetryAfter reads seconds or a date (RFC 9110 §10.2.3). A date is compared with that of the answer: the receiver's clock may be wrong.
+// parseRetryAfter parses a Retry-After header, which holds seconds or a date (RFC 9110 §10.2.3). A date is taken
+// relative to the response's Date header, because the receiver's clock may be wrong.
 func parseRetryAfter(header http.Header, now time.Time) time.Duration {
 	value := strings.TrimSpace(header.Get("Retry-After"))
 	if seconds, err := strconv.ParseUint(value, 10, 63); err == nil || errors.Is(err, strconv.ErrRange) {
-		return time.Duration(min(seconds, uint64(day/time.Second))) * time.Second //nolint:gosec // a day at most
+		return time.Duration(min(seconds, uint64(day/time.Second))) * time.Second // capped at a day, so it cannot overflow
 	}
 	until, err := http.ParseTime(value)
 	if err != nil {
@@ -64,7 +65,7 @@ func parseRetryAfter(header http.Header, now time.Time) time.Duration {
 
 const day = 24 * time.Hour
 
-// redirectTarget returns the target of a redirect, without parts that may be secret.
+// redirectTarget returns the target of a redirect without its user info, query and fragment, which may contain secrets.
 func redirectTarget(response *http.Response) string {
 	if response.StatusCode/100 != 3 {
 		return ""

@@ -16,19 +16,21 @@ import (
 )
 
 const (
-	requestTimeout = 15 * time.Second // for one answer
-	minRetryDelay  = time.Second      // between tries while the receiver fails: as long as it has failed so far, up to maxRetryDelay
+	requestTimeout = 15 * time.Second // per attempt
+	minRetryDelay  = time.Second      // the retry delay is the time since the first failure, within these limits
 	maxRetryDelay  = 10 * time.Minute
-	maxRetryAfter  = time.Hour        // the longest Retry-After that is honored: it also delays events that end access
-	batchSize      = 100              // events that are read at once, and acknowledged
-	ackInterval    = time.Second      // between acknowledgements, while events are accepted
-	idleTimeout    = 30 * time.Second // between polls for an idle webhook
+	maxRetryAfter  = time.Hour        // capped because Retry-After also delays events that end access
+	batchSize      = 100              // events read and acknowledged together
+	ackInterval    = time.Second      // time after which a partial batch is acknowledged
+	idleTimeout    = 30 * time.Second // longest wait for new events
 )
 
-// typeSnapshot tells a receiver that it missed events that have expired.
+// typeSnapshot is the type of the event that tells a receiver to read a snapshot, because events that it missed have
+// expired.
 const typeSnapshot = "snapshot.needed"
 
-// senders are the webhooks that this node sends to, each in a goroutine of its own: a receiver that is down delays nobody else.
+// senders tracks the webhooks that this node is delivering to. Each has its own goroutine, so a failing receiver does
+// not delay the others.
 type senders struct {
 	mu      sync.Mutex
 	running map[hookKey]bool
@@ -42,7 +44,8 @@ type hookKey struct {
 
 func newSenders() *senders { return &senders{running: make(map[hookKey]bool)} }
 
-// Run starts a sender for each webhook that has none. They run while leads returns true and ctx lasts.
+// Run starts a sender goroutine for each unpaused webhook that does not have one. The senders stop when isLeader
+// returns false or ctx is done.
 func (s *Service) Run(ctx context.Context, isLeader func() bool) error {
 	view, err := s.Viewer.View(ctx, state.Local())
 	if err != nil {
@@ -60,7 +63,7 @@ func (s *Service) Run(ctx context.Context, isLeader func() bool) error {
 	return nil
 }
 
-// Wait waits for the senders that Run started.
+// Wait blocks until all senders started by Run have stopped.
 func (s *Service) Wait() { s.wg.Wait() }
 
 func (s *Service) runSender(ctx context.Context, key hookKey, isLeader func() bool) {
@@ -81,7 +84,7 @@ func (s *Service) runSender(ctx context.Context, key hookKey, isLeader func() bo
 			return
 		}
 		if expedited == nil {
-			expedited = &expediteState{upTo: w.Cursor, outdated: make(map[string]bool), retryAt: w.Resume} // a Retry-After that the last leader got still applies
+			expedited = &expediteState{upTo: w.Cursor, outdated: make(map[string]bool), retryAt: w.Resume} // honor a Retry-After that the previous leader received
 		}
 		var wait time.Duration
 		if !expedited.isThrottled(s.Now()) {
@@ -95,8 +98,8 @@ func (s *Service) runSender(ctx context.Context, key hookKey, isLeader func() bo
 	}
 }
 
-// waitForRetry waits before the next attempt, unless the webhook is changed. Events that end access do not wait, as long as the receiver responds and
-// has sent no Retry-After.
+// waitForRetry waits until the next attempt is due or the webhook is changed. While it waits, it sends events that end
+// access, as long as the receiver responds and has not sent Retry-After.
 func (s *Service) waitForRetry(ctx context.Context, w *directory.Webhook, wait time.Duration, expedited *expediteState, isLeader func() bool) {
 	end, responsive, retry := time.Now().Add(wait), true, true
 	for ctx.Err() == nil && isLeader() {
@@ -121,7 +124,8 @@ func (s *Service) waitForRetry(ctx context.Context, w *directory.Webhook, wait t
 	}
 }
 
-// sendBatch sends the next events in order, and acknowledges them. It returns since when the receiver has failed; 0 if it works.
+// sendBatch sends the next events in order and acknowledges them. It returns the time when the receiver started
+// failing, or 0 if it is not failing.
 func (s *Service) sendBatch(ctx context.Context, w *directory.Webhook, expedited *expediteState) directory.Time {
 	page, err := s.nextEvents(ctx, w)
 	if err != nil {
@@ -134,7 +138,7 @@ func (s *Service) sendBatch(ctx context.Context, w *directory.Webhook, expedited
 		if w.Wants(event.Type) || event.Type == typeSnapshot || event.Kind == directory.OrganizationMoved && w.Organization != "" {
 			attempt := s.deliver(ctx, w, event, expedited)
 			if ctx.Err() != nil {
-				return s.timestamp() // this node stops; its successor tries
+				return s.timestamp() // this node is stopping; the next leader will retry
 			}
 			ack.Tries = append(ack.Tries, attempt)
 			if !isAccepted(attempt) {
@@ -145,7 +149,7 @@ func (s *Service) sendBatch(ctx context.Context, w *directory.Webhook, expedited
 					expedited.prepareScan(event.Position)
 					break
 				}
-				ack.Failing = 0 // it is given up
+				ack.Failing = 0 // give up on this event
 			} else if event.User != nil && event.Position.Before(expedited.upTo) {
 				expedited.outdated[event.User.ID] = true
 			}
@@ -160,12 +164,13 @@ func (s *Service) sendBatch(ctx context.Context, w *directory.Webhook, expedited
 	return ack.Failing
 }
 
-// nextEvents returns the next events, or none after a timeout. A receiver that was down for longer than the retention is told to read a snapshot.
+// nextEvents returns the webhook's next events. If there are none, it waits up to idleTimeout and returns an empty
+// page. If the webhook's position has expired from the feed, it returns a snapshot.needed event instead.
 func (s *Service) nextEvents(ctx context.Context, w *directory.Webhook) (events.Page, error) {
 	call := readerFor(w)
 	page, err := s.Events.ReadAfter(ctx, call, w.Cursor, events.ReadOptions{Size: batchSize, Logs: w.WantsLogs()})
 	if err == nil && len(page.Events) == 0 {
-		s.Events.Wait(ctx, page.View.Seq(), idleTimeout) // for an event, or for a change of the webhook
+		s.Events.Wait(ctx, page.View.Seq(), idleTimeout) // wakes on a new event or a change to the webhook
 	}
 	if directory.KindOf(err) != directory.KindGone {
 		return page, err
@@ -175,19 +180,19 @@ func (s *Service) nextEvents(ctx context.Context, w *directory.Webhook) (events.
 	return events.Page{Events: []events.PositionedEvent{needed}}, err
 }
 
-// expediteState tracks the events that were sent early, because they end access, while an earlier event was refused. It also holds the receiver's
-// Retry-After.
+// expediteState tracks the events that were sent out of order because they end access and were queued behind a rejected
+// event. It also holds the receiver's Retry-After deadline.
 type expediteState struct {
-	upTo      directory.EventPosition  // all events up to here were examined
-	rejected  []events.PositionedEvent // early events that were refused too: retried in the next pause
-	retryAt   directory.Time           // nothing is sent before
-	outdated  map[string]bool          // people for whom an older event was sent afterwards: their early events are sent again
-	rescanEnd directory.EventPosition  // up to here, only their events are sent again
+	upTo      directory.EventPosition  // position of the last scanned event
+	rejected  []events.PositionedEvent // expedited events that were also rejected; retried during the next wait
+	retryAt   directory.Time           // nothing is sent before this time
+	outdated  map[string]bool          // users whose expedited events must be resent, because an older event followed them
+	rescanEnd directory.EventPosition  // up to this position, only events of outdated users are resent
 }
 
 func (p *expediteState) isThrottled(now time.Time) bool { return now.Before(p.retryAt.UTC()) }
 
-// prepareScan prepares a search for urgent events after a refused one.
+// prepareScan sets up the scan for events to expedite after the event at the given position was rejected.
 func (p *expediteState) prepareScan(rejected directory.EventPosition) {
 	if p.rescanEnd.Before(p.upTo) {
 		p.rescanEnd = p.upTo
@@ -197,7 +202,7 @@ func (p *expediteState) prepareScan(rejected directory.EventPosition) {
 	}
 }
 
-// visit reports whether the next event has not been sent early yet, or must be sent again.
+// visit advances the scan to event. It reports whether the event is new to the scan or must be sent again.
 func (p *expediteState) visit(event *events.PositionedEvent) bool {
 	p.upTo = event.Position
 	if p.rescanEnd.Before(event.Position) {
@@ -207,8 +212,9 @@ func (p *expediteState) visit(event *events.PositionedEvent) bool {
 	return event.User != nil && p.outdated[event.User.ID]
 }
 
-// endsAccess reports whether an event ends a person's access, and the access has not been restored since. An event that restored it may have
-// been delivered already, and would not be sent again. The view must not be older than the event.
+// endsAccess reports whether an event ends a user's access and that access has not been restored since. The second
+// condition matters because the event that restored access may already have been delivered, and would not be sent
+// again. The view must be at least as new as the event.
 func endsAccess(view *state.View, event *events.PositionedEvent) bool {
 	if event.Kind == directory.SessionEnded {
 		return true
@@ -224,12 +230,14 @@ func endsAccess(view *state.View, event *events.PositionedEvent) bool {
 	return !ok || event.Kind == directory.UserDeactivated && !user.Active
 }
 
-// maxExpeditedRetries limits the early events that are retried in addition to the refused one.
+// maxExpeditedRetries limits how many rejected expedited events are kept for retrying.
 const maxExpeditedRetries = 100
 
-// expedite sends the events that end access and wait behind a refused one. If again is set, it first retries those that were refused
-// themselves. It reports whether the receiver responds. All of them are sent again in their turn. The early copies have their own ids;
-// otherwise the receiver would drop the later copy as a duplicate, and an older event would win.
+// expedite sends the events that end access and are queued behind a rejected event. If retry is set, it first retries
+// the expedited events that were rejected earlier. It reports whether the receiver is still responding.
+//
+// Every expedited event is sent again later, in order. The early copy has its own ID; otherwise the receiver would drop
+// the later copy as a duplicate, and an older event would take effect last.
 func (s *Service) expedite(ctx context.Context, w *directory.Webhook, view *state.View, expedited *expediteState, retry bool) (responsive bool) {
 	var attempts []directory.Delivery
 	send := func(event events.PositionedEvent) bool {
@@ -272,8 +280,8 @@ func (s *Service) expedite(ctx context.Context, w *directory.Webhook, view *stat
 	return true
 }
 
-// acknowledge records the attempts, the webhook's position, and until when it must wait. If this write is lost, the same events are sent
-// again.
+// acknowledge records the delivery attempts, the webhook's position and its Retry-After deadline in the ledger. If this
+// write is lost, the same events are sent again.
 func (s *Service) acknowledge(ctx context.Context, w *directory.Webhook, ack *command.AckWebhook, expedited *expediteState) {
 	if view, err := s.Viewer.View(ctx, state.Local()); err == nil && view.Level() >= command.SixthLevel && expedited.isThrottled(s.Now()) {
 		ack.Resume = expedited.retryAt
@@ -285,7 +293,7 @@ func (s *Service) timestamp() directory.Time { return directory.Time(s.Now().Uni
 
 func isAccepted(d directory.Delivery) bool { return d.Status >= 200 && d.Status < 300 }
 
-// deliver makes one attempt to deliver an event, and records the receiver's Retry-After.
+// deliver makes one attempt to send an event, and stores the receiver's Retry-After deadline in expedited.
 func (s *Service) deliver(ctx context.Context, w *directory.Webhook, event *events.PositionedEvent, expedited *expediteState) directory.Delivery {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()

@@ -29,12 +29,12 @@ import (
 	"domicile/internal/seal"
 )
 
-// receiver is an application's end of a webhook.
+// receiver is a webhook endpoint that verifies signatures and records events.
 type receiver struct {
 	*httptest.Server
 	mu      sync.Mutex
 	secrets []string
-	got     []string // type and person of what was taken
+	got     []string // type and user ID of each accepted event
 	reject  func(event api.Event) int
 }
 
@@ -49,7 +49,7 @@ func (r *receiver) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	body, _ := io.ReadAll(req.Body)
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for _, secret := range r.secrets { // all that are good now
+	for _, secret := range r.secrets { // every current secret must have a signature
 		key, err := base64.StdEncoding.DecodeString(strings.TrimPrefix(secret, "whsec_"))
 		if err != nil {
 			w.WriteHeader(http.StatusInternalServerError)
@@ -80,14 +80,14 @@ func (r *receiver) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	r.got = append(r.got, line)
 }
 
-// withLock changes how the receiver behaves.
+// withLock calls change while holding the receiver's lock.
 func (r *receiver) withLock(change func()) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	change()
 }
 
-// await waits until the receiver has taken events, in their order.
+// await waits until the receiver has accepted exactly the given events, in order.
 func (r *receiver) await(t *testing.T, want ...string) {
 	t.Helper()
 	var got []string
@@ -118,13 +118,14 @@ func newWorld(t *testing.T) *world {
 	})}
 }
 
-// startSenders lets the service send for as long as the test goes on.
+// startSenders runs the senders until the test ends.
 func (w *world) startSenders(t *testing.T) {
 	t.Helper()
 	w.startStoppableSenders(t)
 }
 
-// startStoppableSenders is send for a leader that is stopped.
+// startStoppableSenders is like startSenders, but returns a function that stops the senders, as if the node had lost
+// leadership.
 func (w *world) startStoppableSenders(t *testing.T) (stop func()) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
@@ -152,7 +153,7 @@ func (w *world) createUser(name string) {
 	}})
 }
 
-// Events are sent in their order, those that are wanted; one that is refused comes again, and nothing passes it but what ends an access.
+// Subscribed events are sent in order. A rejected event is retried, and only events that end access may overtake it.
 func TestWebhook_deliversInOrder(t *testing.T) {
 	w, r := newWorld(t), newReceiver(t)
 	w.createUser("before")
@@ -182,7 +183,8 @@ func TestWebhook_deliversInOrder(t *testing.T) {
 	r.await(t, "user.created ada", "user.created alan", "user.deleted ada", "user.created grace", "user.deleted ada")
 }
 
-// However much waits behind an event that is refused, what ends an access passes it at once; and a webhook that was mended is tried at once.
+// An event that ends access is sent immediately, no matter how many events are queued behind a rejected one. Skipping
+// the rejected event resumes delivery immediately.
 func TestWebhook_expeditesEventsThatEndAccess(t *testing.T) {
 	w, r := newWorld(t), newReceiver(t)
 	tries := 0
@@ -202,7 +204,7 @@ func TestWebhook_expeditesEventsThatEndAccess(t *testing.T) {
 	w.ledger.MustApply(acme, &command.DeleteUser{ID: "p0"})
 	r.await(t, "user.deleted p0")
 	for pausing := false; !pausing; time.Sleep(10 * time.Millisecond) {
-		r.withLock(func() { pausing = tries == 4 }) // the next pause has 4 seconds
+		r.withLock(func() { pausing = tries == 4 }) // the next retry delay is 4 seconds
 	}
 	w.ledger.MustApply(acme, &command.DeleteUser{ID: "p1"})
 	began := time.Now()
@@ -218,7 +220,7 @@ func TestWebhook_expeditesEventsThatEndAccess(t *testing.T) {
 	}
 }
 
-// hookedViewer does something right before each read of the ledger.
+// hookedViewer calls do before each read of the ledger.
 type hookedViewer struct {
 	state.Viewer
 	do func()
@@ -229,7 +231,7 @@ func (r hookedViewer) View(ctx context.Context, fresh state.Freshness) (*state.V
 	return r.Viewer.View(ctx, fresh)
 }
 
-// A deletion passes also if it comes between the sender's look at the webhook and its look at the feed.
+// A deletion is expedited even if it happens after the sender has read the webhook and before it reads the feed.
 func TestWebhook_expeditesConcurrentDeletion(t *testing.T) {
 	w, r := newWorld(t), newReceiver(t)
 	r.reject = func(e api.Event) int {
@@ -242,7 +244,7 @@ func TestWebhook_expeditesConcurrentDeletion(t *testing.T) {
 	w.createUser("ada")
 	var reads atomic.Int32
 	w.Events = events.New(hookedViewer{w.ledger, func() {
-		if reads.Add(1) == 2 { // the first one found the event that is refused
+		if reads.Add(1) == 2 { // the first read returned the rejected event
 			w.ledger.MustApply(acme, &command.DeleteUser{ID: "ada"})
 		}
 	}})
@@ -250,7 +252,8 @@ func TestWebhook_expeditesConcurrentDeletion(t *testing.T) {
 	r.await(t, "user.deleted ada")
 }
 
-// An event that ends one person's access does not wait for another's, even if that is refused too; and the log has every attempt.
+// An event that ends one user's access is not blocked by a rejected event that ends another user's access. Expedited
+// attempts appear in the delivery log.
 func TestWebhook_rejectedExpeditedEventDoesNotBlockOthers(t *testing.T) {
 	w, r := newWorld(t), newReceiver(t)
 	healed := false
@@ -282,7 +285,7 @@ func TestWebhook_rejectedExpeditedEventDoesNotBlockOthers(t *testing.T) {
 	t.Error("the log has no try that passed")
 }
 
-// The next leader tries at once, and then as seldom as the last one did.
+// A new leader retries immediately, and then continues with the previous leader's backoff.
 func TestWebhook_newLeaderKeepsBackoff(t *testing.T) {
 	w, r := newWorld(t), newReceiver(t)
 	tries := make(chan time.Time, 100)
@@ -297,7 +300,7 @@ func TestWebhook_newLeaderKeepsBackoff(t *testing.T) {
 		t.Fatal(err)
 	}
 	<-tries
-	<-tries // by then the ledger knows that the first one was refused
+	<-tries // by now, the first failure is recorded in the ledger
 	cancel()
 	w.Wait()
 	w.ledger.Advance(time.Minute)
@@ -310,7 +313,7 @@ func TestWebhook_newLeaderKeepsBackoff(t *testing.T) {
 	}
 }
 
-// A receiver that is down keeps no other one waiting.
+// A receiver that is down does not delay other receivers.
 func TestWebhook_failingReceiverDoesNotBlockOthers(t *testing.T) {
 	w, down, up := newWorld(t), newReceiver(t), newReceiver(t)
 	w.create(t, down)
@@ -321,7 +324,8 @@ func TestWebhook_failingReceiverDoesNotBlockOthers(t *testing.T) {
 	up.await(t, "user.created ada")
 }
 
-// While a secret is rotated events are signed with both; a replay sends events again, and a refused one can be passed over.
+// During a rotation, events are signed with both secrets. A replay sends events again, and a skip requires a rejected
+// event.
 func TestWebhook_rotatesSecretAndReplays(t *testing.T) {
 	w, r := newWorld(t), newReceiver(t)
 	created := w.create(t, r, "user.created")
@@ -359,7 +363,6 @@ func TestWebhook_rotatesSecretAndReplays(t *testing.T) {
 	}
 }
 
-// Invalid webhooks.
 func TestWebhook_rejectsInvalidFields(t *testing.T) {
 	w := newWorld(t)
 	for name, c := range map[string]struct {

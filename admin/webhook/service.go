@@ -21,28 +21,29 @@ import (
 	"domicile/internal/seal"
 )
 
-// Deps is what a Service needs.
+// Deps holds the dependencies of a Service.
 type Deps struct {
 	ledger.Ledger
 	Events   *events.Service
 	Keyring  *seal.Keyring
-	Identity seal.Identity // region and cluster, to bind what is sealed
-	HTTP     *http.Client  // the guarded way out
-	Dev      bool          // addresses may be http
+	Identity seal.Identity // binds encrypted secrets to this region and cluster
+	HTTP     *http.Client  // client that enforces the egress restrictions
+	Dev      bool          // allow plain HTTP URLs
 	NewID    func() string
 	Now      func() time.Time
 }
 
-// Service keeps webhooks, and sends them their events. It is safe for concurrent use; its errors are *directory.Error.
+// Service manages webhooks and delivers events to them. It is safe for concurrent use. Its errors are of type
+// *directory.Error.
 type Service struct {
 	Deps
 	*senders
 }
 
-// New makes a Service.
+// New creates a Service.
 func New(deps Deps) *Service { return &Service{Deps: deps, senders: newSenders()} }
 
-// Operations lists the API operations that the service runs, for each organization and for the region.
+// Operations returns the API operations for the webhooks of organizations and of the region.
 func (s *Service) Operations() (all []api.Handler) {
 	for _, do := range []api.WebhookOperations{api.Do.WebhookOperations, api.Do.Region.WebhookOperations} {
 		all = append(all,
@@ -72,7 +73,7 @@ func toAPIDelivery(d directory.Delivery) api.Delivery {
 	return out
 }
 
-// List returns the webhooks of an organization, or without one those of the region itself.
+// List returns the webhooks of an organization, or those of the region if the call names no organization.
 func (s *Service) List(ctx context.Context, call api.Call, _ api.None) (api.Webhooks, error) {
 	view, err := s.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
@@ -87,7 +88,7 @@ func (s *Service) List(ctx context.Context, call api.Call, _ api.None) (api.Webh
 	return api.Webhooks{Webhooks: collections.Map(slices.Collect(webhooks), toAPIWebhook)}, nil
 }
 
-// Get finds a webhook. Errors: KindNotFound.
+// Get returns a webhook, or a KindNotFound error if it does not exist.
 func (s *Service) Get(ctx context.Context, call api.Call, _ api.None) (api.Webhook, error) {
 	w, err := s.find(ctx, call)
 	if err != nil {
@@ -108,7 +109,8 @@ func (s *Service) find(ctx context.Context, call api.Call) (*directory.Webhook, 
 	return w, nil
 }
 
-// Create creates a webhook, which gets all events from now on. Errors: KindInvalid with the field, KindNotFound, KindTooLarge.
+// Create creates a webhook that receives events from now on. It fails with KindInvalid if a field is invalid,
+// KindNotFound if the organization does not exist, and KindTooLarge if there are too many webhooks.
 func (s *Service) Create(ctx context.Context, call api.Call, in api.WebhookFields) (api.CreatedWebhook, error) {
 	w := &directory.Webhook{ID: directory.WebhookID(s.NewID()), Organization: directory.OrganizationID(call.Organization)}
 	if err := s.applyFields(call, w, &in); err != nil {
@@ -134,7 +136,7 @@ func (s *Service) applyFields(call api.Call, w *directory.Webhook, in *api.Webho
 	if err := cmp.Or(directory.ValidateText("name", w.Name), w.Validate()); err != nil {
 		return err
 	}
-	if w.URL != oldURL { // another receiver has had none of them
+	if w.URL != oldURL { // a new receiver has not been granted any attributes yet
 		oldAttributes = nil
 	}
 	if err := disclosure.CheckList(call, w.Attributes, oldAttributes); err != nil {
@@ -147,19 +149,19 @@ func (s *Service) applyFields(call api.Call, w *directory.Webhook, in *api.Webho
 	switch {
 	case err != nil || u.Host == "" || u.Fragment != "" || u.Scheme != "https" && !s.Dev:
 		return directory.Errorf(directory.KindInvalid, "url", "the address must begin with https and have no fragment (#)")
-	case u.User != nil && w.URL != oldURL: // an existing webhook can still be paused
+	case u.User != nil && w.URL != oldURL: // an existing webhook with such a URL can still be paused
 		return directory.Errorf(directory.KindInvalid, "url", "the address must not contain a user name or password: use the signature to authenticate events")
 	}
 	return nil
 }
 
-// generateSecret gives a webhook a new secret.
+// generateSecret creates a new secret, stores it encrypted in w, and returns it.
 func (s *Service) generateSecret(w *directory.Webhook) (seal.Secret, error) {
 	key, err := base64.RawURLEncoding.DecodeString(seal.RandomText(32))
 	if err != nil {
 		return seal.Secret{}, err
 	}
-	secret := seal.NewSecret(prefixSecret + base64.StdEncoding.EncodeToString(key)) // which is all that some libraries read
+	secret := seal.NewSecret(prefixSecret + base64.StdEncoding.EncodeToString(key)) // some libraries accept only standard base64
 	sealed, err := s.Keyring.Seal(s.secretLocation(w), secret)
 	w.Secret = sealed
 	return secret, err
@@ -169,7 +171,7 @@ func (s *Service) secretLocation(w *directory.Webhook) seal.Scope {
 	return w.ID.SecretRow().SealContext(s.Identity.Region, s.Identity.Cluster, w.Organization)
 }
 
-// put stores a webhook if its version is current, and moves it to another position if one is given.
+// put stores a webhook if its version is still current. If from is not nil, it also moves the webhook's cursor there.
 func (s *Service) put(ctx context.Context, call api.Call, w *directory.Webhook, from *directory.EventPosition) (command.Result, error) {
 	p := &command.PutWebhook{ID: w.ID, ExpectVersion: w.Version, WebhookFields: w.WebhookFields, Secret: w.Secret, Previous: w.Previous}
 	if from != nil {
@@ -178,7 +180,7 @@ func (s *Service) put(ctx context.Context, call api.Call, w *directory.Webhook, 
 	return s.Propose(ctx, call, p)
 }
 
-// modify changes a copy of the current record, and retries after a conflict.
+// modify applies change to a copy of the current webhook and stores the result. It retries on a version conflict.
 func (s *Service) modify(ctx context.Context, call api.Call, change func(*directory.Webhook) (*directory.EventPosition, error)) (api.Webhook, error) {
 	err := ledger.RetryIfStale(func() error {
 		current, err := s.find(ctx, call)
@@ -199,7 +201,8 @@ func (s *Service) modify(ctx context.Context, call api.Call, change func(*direct
 	return s.Get(ctx, call, api.None{})
 }
 
-// Update changes the named fields of a webhook. Errors: KindInvalid with the field, KindNotFound.
+// Update changes the fields of a webhook that are set in the patch. It fails with KindInvalid if a field is invalid,
+// and KindNotFound if the webhook does not exist.
 func (s *Service) Update(ctx context.Context, call api.Call, in api.Patch[api.WebhookFields]) (api.Webhook, error) {
 	return s.modify(ctx, call, func(w *directory.Webhook) (*directory.EventPosition, error) {
 		fields, err := ledger.ApplyPatch(in, api.WebhookFields(w.WebhookFields))
@@ -210,8 +213,9 @@ func (s *Service) Update(ctx context.Context, call api.Call, in api.Patch[api.We
 	})
 }
 
-// RotateSecret gives a webhook a new secret, which is returned only once. The old secret also signs until FinishRotation. Errors: KindNotFound;
-// KindConflict during a rotation.
+// RotateSecret gives a webhook a new secret, which is returned only once. Events are signed with both secrets until
+// FinishRotation is called. It fails with KindNotFound if the webhook does not exist, and KindConflict if a rotation is
+// in progress.
 func (s *Service) RotateSecret(ctx context.Context, call api.Call, _ api.None) (rotated api.CreatedWebhook, err error) {
 	rotated.Webhook, err = s.modify(ctx, call, func(w *directory.Webhook) (*directory.EventPosition, error) {
 		if len(w.Previous) > 0 {
@@ -225,7 +229,8 @@ func (s *Service) RotateSecret(ctx context.Context, call api.Call, _ api.None) (
 	return rotated, err
 }
 
-// FinishRotation ends the overlap of two secrets. Errors: KindNotFound.
+// FinishRotation removes the previous secret, so that events are signed only with the new one. It fails with
+// KindNotFound if the webhook does not exist.
 func (s *Service) FinishRotation(ctx context.Context, call api.Call, _ api.None) (api.Webhook, error) {
 	return s.modify(ctx, call, func(w *directory.Webhook) (*directory.EventPosition, error) {
 		w.Previous = nil
@@ -233,8 +238,9 @@ func (s *Service) FinishRotation(ctx context.Context, call api.Call, _ api.None)
 	})
 }
 
-// Replay moves a webhook to another position. Errors: KindInvalid, KindNotFound; KindGone for expired events; KindConflict if there is no refused
-// event to skip.
+// Replay moves a webhook to another position in the feed. It fails with KindInvalid for an invalid request,
+// KindNotFound if the webhook does not exist, KindGone if the events have expired, and KindConflict if there is no
+// rejected event to skip.
 func (s *Service) Replay(ctx context.Context, call api.Call, in api.WebhookReplay) (api.Webhook, error) {
 	return s.modify(ctx, call, func(w *directory.Webhook) (*directory.EventPosition, error) {
 		if in.Skip == (in.After != "") {
@@ -256,7 +262,7 @@ func (s *Service) Replay(ctx context.Context, call api.Call, in api.WebhookRepla
 	})
 }
 
-// Delete removes a webhook. Errors: KindNotFound.
+// Delete removes a webhook. It fails with KindNotFound if the webhook does not exist.
 func (s *Service) Delete(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
 	_, err := s.Propose(ctx, call, &command.DeleteWebhook{ID: directory.WebhookID(call.ID)})
 	return api.None{}, err
@@ -265,7 +271,8 @@ func (s *Service) Delete(ctx context.Context, call api.Call, _ api.None) (api.No
 // typeTest is the type of a test event.
 const typeTest = "webhook.test"
 
-// Test sends a test event, and returns the response. Errors: KindNotFound.
+// Test sends a test event and returns the result of the attempt. It fails with KindNotFound if the webhook does not
+// exist.
 func (s *Service) Test(ctx context.Context, call api.Call, _ api.None) (api.Delivery, error) {
 	w, err := s.find(ctx, call)
 	if err != nil {

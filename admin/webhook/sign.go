@@ -13,7 +13,7 @@ import (
 	"domicile/internal/seal"
 )
 
-// Headers of Standard Webhooks.
+// Header names defined by Standard Webhooks.
 const (
 	headerID        = "Webhook-Id"
 	headerTimestamp = "Webhook-Timestamp"
@@ -22,16 +22,17 @@ const (
 
 const (
 	prefixSecret = "whsec_"
-	minKeyLen    = 24 // the minimum of Standard Webhooks, in bytes
+	minKeyLen    = 24 // in bytes, as required by Standard Webhooks
 )
 
-// Key signs.
+// Key is an HMAC key for signing webhook requests.
 type Key []byte
 
-// base64Normalizer also accepts secrets in URL-safe base64.
+// base64Normalizer converts URL-safe or padded base64 to unpadded standard base64.
 var base64Normalizer = strings.NewReplacer("-", "+", "_", "/", "=", "")
 
-// ParseKey parses a secret: base64, as from `openssl rand -base64 32`, with or without the prefix whsec_.
+// ParseKey parses a base64-encoded secret, such as the output of `openssl rand -base64 32`. The prefix whsec_ is
+// optional.
 func ParseKey(secret seal.Secret) (Key, error) {
 	key, err := base64.RawStdEncoding.DecodeString(base64Normalizer.Replace(strings.TrimPrefix(secret.Reveal(), prefixSecret)))
 	if err != nil || len(key) < minKeyLen {
@@ -40,7 +41,8 @@ func ParseKey(secret seal.Secret) (Key, error) {
 	return key, nil
 }
 
-// sign adds what receivers check: the signature of each key, over the letter and the time.
+// sign sets the ID, timestamp and signature headers. It adds one signature for each key, computed over the ID, the
+// timestamp and the body.
 func sign(header http.Header, keys []Key, now time.Time, payload Payload) {
 	timestamp := strconv.FormatInt(now.Unix(), 10)
 	signatures := make([]string, len(keys))

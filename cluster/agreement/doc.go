@@ -1,3 +1,3 @@
-// Package agreement holds the rules by which nodes compare their data: a history of checksums, and the count of the voters'
-// responses. It never talks to a node and never acts on a result; package cluster does both.
+// Package agreement implements the rules that nodes use to compare their data. It keeps a history of checksums and
+// counts the responses of the voters. It never contacts a node or acts on a result; package cluster does both.
 package agreement

@@ -17,17 +17,19 @@ type Checkpoint struct {
 	Sum   Sum
 }
 
-// historySize is how many checkpoints a History keeps at least. That is several seconds of the busiest log.
+// historySize is the minimum number of checkpoints that a History retains. It covers several seconds at the highest
+// write rate.
 const historySize = 4096
 
-// History holds a node's latest checkpoints. The zero value is empty, and it is safe for concurrent use.
+// History holds a node's most recent checkpoints. The zero value is an empty history. A History is safe for concurrent
+// use.
 type History struct {
 	mu      sync.Mutex
-	points  []Checkpoint  // by index; guarded by mu
-	changed chan struct{} // nil unless somebody waits; guarded by mu
+	points  []Checkpoint  // sorted by index; guarded by mu
+	changed chan struct{} // nil unless Await is waiting; guarded by mu
 }
 
-// Add appends a checkpoint with a higher index than all earlier ones.
+// Add appends a checkpoint. Its index must be higher than those of all earlier checkpoints.
 func (h *History) Add(point Checkpoint) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -41,14 +43,15 @@ func (h *History) Add(point Checkpoint) {
 	}
 }
 
-// Clear forgets all checkpoints. After a snapshot was installed, they say nothing about the entries that it skipped.
+// Clear removes all checkpoints. Call it after installing a snapshot, because the old checkpoints do not cover the
+// entries that the snapshot skipped.
 func (h *History) Clear() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.points = h.points[:0]
 }
 
-// Latest returns the newest checkpoint, or the zero value.
+// Latest returns the newest checkpoint, or the zero value if the history is empty.
 func (h *History) Latest() Checkpoint {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -58,7 +61,7 @@ func (h *History) Latest() Checkpoint {
 	return h.points[len(h.points)-1]
 }
 
-// Await returns once the history has reached an index, or when ctx ends.
+// Await blocks until the history has reached index or ctx is done.
 func (h *History) Await(ctx context.Context, index uint64) error {
 	for {
 		h.mu.Lock()
@@ -79,7 +82,7 @@ func (h *History) Await(ctx context.Context, index uint64) error {
 	}
 }
 
-// At returns the checksum at an index. ok is false if the index is not reached yet, or no longer remembered.
+// At returns the checksum at index. ok is false if the history has not reached the index yet or no longer covers it.
 func (h *History) At(index uint64) (sum Sum, ok bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -90,6 +93,6 @@ func (h *History) At(index uint64) (sum Sum, ok bool) {
 	case i == 0 || i == len(h.points):
 		return Sum{}, false
 	}
-	// This node has one of raft's own entries there, which leaves the checksum as it was.
+	// The entry at this index is internal to raft, so it did not change the checksum.
 	return h.points[i-1].Sum, true
 }

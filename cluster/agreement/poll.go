@@ -2,33 +2,34 @@ package agreement
 
 import "slices"
 
-// Vote is what one voter says about its checksum at the index of a poll.
+// Vote is the checksum that one voter reports for the index of a poll.
 type Vote struct {
 	Voter string
 	Known bool // false if the voter did not respond, or has no checksum for the index
 	Sum   Sum
 }
 
-// Poll compares a node's checksum with those of all voters, at one index. If the node votes, its own vote is among them.
+// Poll compares a node's checksum at one log index with the checksums of all voters. If the node is a voter, Votes
+// includes its own vote.
 type Poll struct {
 	Own   Sum
 	Votes []Vote
 }
 
-// Verdict is the result of a poll for the node that made it.
+// Verdict is the result of a poll for the node that ran it.
 type Verdict int
 
-// A majority always means more than half of all voters, whether they responded or not.
+// The possible verdicts. A majority always means more than half of all voters, including those that did not respond.
 const (
 	Inconclusive Verdict = iota // no voter differs, but too few responded
 	Confirmed                   // a majority has this node's checksum
-	Outvoted                    // a majority has one other checksum
+	Outvoted                    // a majority agrees on a different checksum
 	Split                       // a voter differs, and no checksum has a majority
 )
 
 func majority(voters int) int { return voters/2 + 1 }
 
-// count returns how many voters have a checksum.
+// count returns the number of voters that reported sum.
 func (p Poll) count(sum Sum) (n int) {
 	for _, v := range p.Votes {
 		if v.Known && v.Sum == sum {
@@ -40,7 +41,7 @@ func (p Poll) count(sum Sum) (n int) {
 
 func (p Poll) differs(v Vote) bool { return v.Known && v.Sum != p.Own }
 
-// Verdict counts the votes.
+// Verdict counts the votes and returns the result.
 func (p Poll) Verdict() Verdict {
 	need := majority(len(p.Votes))
 	switch {
@@ -54,7 +55,7 @@ func (p Poll) Verdict() Verdict {
 	return Inconclusive
 }
 
-// DifferingVoters lists the voters that have another checksum than this node.
+// DifferingVoters returns the voters whose checksum differs from this node's.
 func (p Poll) DifferingVoters() (voters []string) {
 	for _, v := range p.Votes {
 		if p.differs(v) {
@@ -64,7 +65,7 @@ func (p Poll) DifferingVoters() (voters []string) {
 	return voters
 }
 
-// SilentVoters lists the voters whose checksum is unknown.
+// SilentVoters returns the voters whose checksum is unknown.
 func (p Poll) SilentVoters() (voters []string) {
 	for _, v := range p.Votes {
 		if !v.Known {
@@ -74,15 +75,15 @@ func (p Poll) SilentVoters() (voters []string) {
 	return voters
 }
 
-// CanDemote reports whether the voters that responded are enough to commit the demotion of one that did not.
+// CanDemote reports whether enough voters responded to commit the demotion of a voter that did not respond.
 func (p Poll) CanDemote() bool { return len(p.Votes)-len(p.SilentVoters()) >= majority(len(p.Votes)-1) }
 
-// NextDemotion returns a voter that must lose its vote for this node to get a majority. The verdict must be Split or
-// Inconclusive, and the node must be a voter.
+// NextDemotion returns the next voter to demote so that this node's checksum gains a majority. The verdict must be
+// Split or Inconclusive, and this node must be a voter.
 //
-// A voter that differs goes first, as long as the responding voters remain a majority that can commit the change. A silent voter
-// goes only otherwise, because its removal could give the majority to another checksum. Of the silent voters, one that is
-// down goes before one that is only slow.
+// A voter with a different checksum is demoted first, as long as the responding voters remain a majority that can
+// commit the change. A silent voter is demoted only as a last resort, because removing it could give the majority to
+// another checksum. Among silent voters, one that is down is preferred over one that is merely slow.
 func (p Poll) NextDemotion(down []string) string {
 	silent := p.SilentVoters()
 	differing := slices.DeleteFunc(slices.Clone(p.Votes), func(v Vote) bool { return !p.differs(v) })

@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// newTestPoll has one voter for each character: its checksum, or - if it is silent. The node's own checksum is a.
+// newTestPoll returns a poll with one voter per character. The character is the voter's checksum, or '-' if the voter
+// is silent. The node's own checksum is 'a'.
 func newTestPoll(voters string) Poll {
 	p := Poll{Own: Sum{'a'}}
 	for i, c := range []byte(voters) {
@@ -28,7 +29,7 @@ func TestPoll_needsAMajorityOfAllVoters(t *testing.T) {
 	}
 }
 
-// Every region of up to seven voters is tried.
+// The test covers every combination of votes for up to seven voters.
 func TestPoll_demotionsNeverOutvoteOwnNodeOrLoseQuorum(t *testing.T) {
 	hasQuorum := func(p Poll) bool {
 		return len(slices.DeleteFunc(slices.Clone(p.Votes), func(v Vote) bool { return !v.Known })) >= majority(len(p.Votes))

@@ -18,21 +18,22 @@ import (
 	"domicile/test/port"
 )
 
-// Timeout is how long the helpers wait before they fail the test.
+// Timeout is how long the helpers in this package wait before they fail the test.
 const Timeout = 20 * time.Second
 
-// Options change the cluster that New makes. The zero value is a cluster with the product's own timing.
+// Options configures the cluster that New creates. The zero value selects the production timing settings.
 type Options struct {
 	Region string // default "test"
-	// Founders is how many of the nodes found the cluster; default all. The others join.
+	// Founders is the number of nodes that bootstrap the cluster. The remaining nodes join it. By default, all nodes
+	// are founders.
 	Founders int
-	// Configure changes a node's configuration before each of its starts.
+	// Configure, if set, can modify a node's configuration each time the node starts.
 	Configure func(node int, config *cluster.Config)
-	// Start starts a node; default cluster.Start.
+	// Start starts a node. It defaults to cluster.Start.
 	Start func(ctx context.Context, config cluster.Config) (*cluster.Node, error)
 }
 
-// Cluster is a number of nodes in this process.
+// Cluster is a set of nodes that run in the test's process.
 type Cluster struct {
 	Network *Network
 	Keyring *seal.Keyring
@@ -44,17 +45,17 @@ type Cluster struct {
 	caKey   seal.Secret
 }
 
-// slot is the place of one node, through all its restarts.
+// slot holds the state of one node that persists across restarts.
 type slot struct {
 	name    string
-	dir     string // of certificate, key and authority
+	dir     string // holds the certificate, private key and CA files
 	dataDir string
 	address string
 	node    atomic.Pointer[cluster.Node]
 	exits   chan int
 }
 
-// New starts n nodes and stops what is running of them at the end of the test.
+// New starts a cluster of n nodes. Nodes that are still running are stopped when the test ends.
 func New(t testing.TB, n int, options Options) *Cluster {
 	t.Helper()
 	if options.Region == "" {
@@ -82,7 +83,7 @@ func New(t testing.TB, n int, options Options) *Cluster {
 	return c
 }
 
-// Add makes one more node, which joins the others, and starts it. It gives the node's number.
+// Add starts an additional node that joins the cluster, and returns the node's index.
 func (c *Cluster) Add() int {
 	c.t.Helper()
 	c.addSlot(freeAddresses(c.t, 1)[0])
@@ -107,7 +108,7 @@ func (c *Cluster) addSlot(address string) {
 	}
 }
 
-// setAddress gives a node an address.
+// setAddress assigns an address to node i and registers it with the network.
 func (c *Cluster) setAddress(i int, address string) {
 	c.nodes[i].address = address
 	c.Network.mu.Lock()
@@ -115,13 +116,13 @@ func (c *Cluster) setAddress(i int, address string) {
 	c.Network.hosts[address] = i
 }
 
-// ChangeAddress gives a node that is not running another address.
+// ChangeAddress assigns a new address to node i, which must be stopped.
 func (c *Cluster) ChangeAddress(i int) {
 	c.t.Helper()
 	c.setAddress(i, freeAddresses(c.t, 1)[0])
 }
 
-// Addresses lists the nodes' addresses.
+// Addresses returns the addresses of all nodes.
 func (c *Cluster) Addresses() []string {
 	addresses := make([]string, 0, len(c.nodes))
 	for _, s := range c.nodes {
@@ -130,7 +131,7 @@ func (c *Cluster) Addresses() []string {
 	return addresses
 }
 
-// Config returns the configuration with which a node starts.
+// Config returns the configuration that node i is started with.
 func (c *Cluster) Config(i int) cluster.Config {
 	c.t.Helper()
 	s := c.nodes[i]
@@ -164,13 +165,13 @@ func (c *Cluster) Config(i int) cluster.Config {
 	return config
 }
 
-// Start starts a node that is not running, on the data that it has.
+// Start starts node i with its existing data directory. The node must not be running.
 func (c *Cluster) Start(i int) *cluster.Node {
 	c.t.Helper()
 	config := c.Config(i)
 	var node *cluster.Node
 	var err error
-	// The port of a node that has just stopped may take a moment to be free.
+	// Retry, because the port of a node that has just stopped may still be in use.
 	Eventually(c.t, "the node starts", func() bool {
 		node, err = c.options.Start(context.Background(), config)
 		return err == nil
@@ -179,7 +180,7 @@ func (c *Cluster) Start(i int) *cluster.Node {
 	return node
 }
 
-// Stop shuts a node down in order.
+// Stop shuts node i down gracefully.
 func (c *Cluster) Stop(i int) {
 	c.t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), Timeout)
@@ -189,7 +190,7 @@ func (c *Cluster) Stop(i int) {
 	}
 }
 
-// Kill drops a node's connections at once and closes its files: to the others its process is gone.
+// Kill simulates a crash of node i: it drops the node's connections immediately and closes its files.
 func (c *Cluster) Kill(i int) {
 	c.t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
@@ -199,7 +200,7 @@ func (c *Cluster) Kill(i int) {
 	}
 }
 
-// Wipe empties the data directory of a node that is not running.
+// Wipe deletes the data directory of node i, which must be stopped.
 func (c *Cluster) Wipe(i int) {
 	c.t.Helper()
 	if err := os.RemoveAll(c.nodes[i].dataDir); err != nil {
@@ -207,7 +208,7 @@ func (c *Cluster) Wipe(i int) {
 	}
 }
 
-// Node returns a running node, nil if it does not run.
+// Node returns node i, or nil if it is not running.
 func (c *Cluster) Node(i int) *cluster.Node { return c.nodes[i].node.Load() }
 
 // Name returns the name in a node's certificate.
@@ -216,10 +217,10 @@ func (c *Cluster) Name(i int) string { return c.nodes[i].name }
 // DataDir returns a node's data directory.
 func (c *Cluster) DataDir(i int) string { return c.nodes[i].dataDir }
 
-// Exits returns the codes with which a node wanted to end its process.
+// Exits returns a channel that receives the exit code whenever node i tries to exit the process.
 func (c *Cluster) Exits(i int) <-chan int { return c.nodes[i].exits }
 
-// Running lists the numbers of the running nodes.
+// Running returns the indexes of the running nodes.
 func (c *Cluster) Running() []int {
 	var running []int
 	for i, s := range c.nodes {
@@ -238,8 +239,9 @@ func (c *Cluster) WaitReady() {
 	}
 }
 
-// WaitIdle waits until all running nodes are ready and have what a leader writes on its own: the newest level, and the names of the
-// members. From then on, every command in the log is the test's.
+// WaitIdle waits until all running nodes are ready and have applied the commands that a leader proposes automatically:
+// raising the ledger to the highest level and recording the node names. After that, every new command in the log comes
+// from the test.
 func (c *Cluster) WaitIdle() {
 	c.t.Helper()
 	c.WaitReady()
@@ -251,7 +253,8 @@ func (c *Cluster) WaitIdle() {
 	}
 }
 
-// Leader waits until one of the running nodes leads and a majority of the others say so, and returns its number.
+// Leader waits until a running node is the leader and a majority of the cluster recognizes it, and returns that node's
+// index.
 func (c *Cluster) Leader() int {
 	c.t.Helper()
 	leader := -1
@@ -278,13 +281,13 @@ func (c *Cluster) majorityFollows(leader cluster.Status) bool {
 	return votes > len(leader.Members)/2
 }
 
-// Followers lists the running nodes that do not lead.
+// Followers returns the indexes of all running nodes except the leader.
 func (c *Cluster) Followers() []int {
 	leader := c.Leader()
 	return slices.DeleteFunc(c.Running(), func(i int) bool { return i == leader })
 }
 
-// WaitSameDigests waits until all running nodes have the same digest. Nothing may be written meanwhile.
+// WaitSameDigests waits until all running nodes have the same digest. The test must not write while it waits.
 func (c *Cluster) WaitSameDigests() {
 	c.t.Helper()
 	digests := func() map[string][]string {
@@ -307,7 +310,8 @@ func (c *Cluster) stopAll() {
 	}
 }
 
-// Eventually polls until is true, and fails the test after Patience. state, if given, tells how things stand.
+// Eventually polls cond until it returns true, and fails the test after Timeout. If state is not nil, its result is
+// included in the failure message.
 func Eventually(t testing.TB, what string, cond func() bool, state func() any) {
 	t.Helper()
 	for deadline := time.Now().Add(Timeout); !cond(); {
@@ -330,7 +334,7 @@ func freeAddresses(t testing.TB, n int) []string {
 	return addresses
 }
 
-// testWriter writes log lines to the test's own log, which shows them when it fails.
+// testWriter writes log lines to the test log, which is printed if the test fails.
 type testWriter struct{ t testing.TB }
 
 func (w testWriter) Write(line []byte) (int, error) {

@@ -10,18 +10,19 @@ import (
 	"time"
 )
 
-// MemoryNetwork connects nodes without sockets, so that they can run on the fake clock of testing/synctest. A connection
-// keeps its bytes in order, as TCP does, but different connections can overtake each other.
+// MemoryNetwork connects nodes without sockets, so that they can run on the fake clock of testing/synctest. As with
+// TCP, bytes arrive in order within a connection, but there is no ordering between connections.
 type MemoryNetwork struct {
 	delay func(from, to string) time.Duration
 
 	mu        sync.Mutex
 	listeners map[string]*memoryListener // by address; guarded by mu
-	refused   map[string]time.Time       // until when an address refuses connections; guarded by mu
+	refused   map[string]time.Time       // when each address stops refusing connections; guarded by mu
 	dialed    map[*memoryConn]struct{}   // the dialing end of each open connection; guarded by mu
 }
 
-// NewMemoryNetwork returns a network on which each write from one address to another takes as long as delay says.
+// NewMemoryNetwork returns a new network. The delay function returns the latency of each write from one address to
+// another.
 func NewMemoryNetwork(delay func(from, to string) time.Duration) *MemoryNetwork {
 	return &MemoryNetwork{
 		delay: delay, listeners: map[string]*memoryListener{}, refused: map[string]time.Time{}, dialed: map[*memoryConn]struct{}{},
@@ -65,14 +66,14 @@ func (n *MemoryNetwork) Dial(ctx context.Context, from, to string) (net.Conn, er
 	return near, nil
 }
 
-// Refuse makes an address refuse new connections for a while.
+// Refuse makes address refuse new connections for the duration d.
 func (n *MemoryNetwork) Refuse(address string, d time.Duration) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.refused[address] = time.Now().Add(d)
 }
 
-// Reset breaks the connections that match. Their data in flight is lost.
+// Reset resets the connections for which match returns true. Data in flight on them is lost.
 func (n *MemoryNetwork) Reset(match func(from, to string) bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -113,7 +114,7 @@ type memoryConn struct {
 	network       *MemoryNetwork
 	local, remote string
 	peer          *memoryConn
-	wake          chan struct{} // tells a waiting Read to look again
+	wake          chan struct{} // wakes a blocked Read
 
 	mu       sync.Mutex
 	incoming []packet  // guarded by mu
@@ -121,7 +122,7 @@ type memoryConn struct {
 	err      error     // set when this end is closed or reset; guarded by mu
 }
 
-// packet is the data of one write. A packet without data ends the stream.
+// packet holds the data of one write. A packet with nil data marks the end of the stream.
 type packet struct {
 	arrival time.Time
 	data    []byte
@@ -175,7 +176,8 @@ func (c *memoryConn) Read(p []byte) (int, error) {
 	}
 }
 
-// tryRead reads what has arrived. Otherwise it returns the time of the next arrival or of the deadline, if there is one.
+// tryRead reads data that has already arrived. If there is none, it returns the time to retry: the next arrival or the
+// deadline, whichever is earlier, or the zero time if there is neither.
 func (c *memoryConn) tryRead(p []byte) (n int, retry time.Time, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -206,7 +208,7 @@ func (c *memoryConn) tryRead(p []byte) (n int, retry time.Time, err error) {
 }
 
 func (c *memoryConn) Close() error {
-	_ = c.send(nil) // A connection that has failed has nothing to end.
+	_ = c.send(nil) // If the connection has already failed, there is no need to send EOF.
 	c.fail(net.ErrClosed)
 	c.network.mu.Lock()
 	defer c.network.mu.Unlock()

@@ -9,11 +9,12 @@ import (
 	"time"
 )
 
-// Network stands between the nodes: every connection is dialled through it. Nodes are numbered as in the cluster.
+// Network injects faults between nodes, which dial all their connections through it. Nodes are identified by their
+// index in the Cluster.
 type Network struct {
 	mu      sync.Mutex
-	hosts   map[string]int           // address → node; guarded by mu
-	blocked map[[2]int]bool          // from, to; guarded by mu
+	hosts   map[string]int           // node index by address; guarded by mu
+	blocked map[[2]int]bool          // keyed by {from, to}; guarded by mu
 	changed chan struct{}            // closed and replaced when blocked changes; guarded by mu
 	conns   map[*faultyConn]struct{} // guarded by mu
 }
@@ -27,7 +28,7 @@ func newNetwork() *Network {
 	}
 }
 
-// Block holds back everything that node from sends to node to, without an error to either: a partition in one direction.
+// Block creates a one-way partition. Data sent in the given direction is held back, and neither node sees an error.
 func (n *Network) Block(from, to int) { n.block([2]int{from, to}) }
 
 // Cut blocks both directions between two nodes.
@@ -48,7 +49,7 @@ func (n *Network) Isolate(node int) {
 	}
 }
 
-// Heal lets everything flow again; what was held back arrives.
+// Heal removes all partitions. Data that was held back is delivered.
 func (n *Network) Heal() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -56,7 +57,7 @@ func (n *Network) Heal() {
 	n.broadcast()
 }
 
-// Reset closes the connections between two nodes; what was held back is lost.
+// Reset closes the connections between two nodes. Data that was held back is lost.
 func (n *Network) Reset(a, b int) {
 	n.mu.Lock()
 	var matched []*faultyConn
@@ -85,14 +86,14 @@ func (n *Network) broadcast() {
 	n.changed = make(chan struct{})
 }
 
-// state reports whether a direction is blocked, and returns a channel that closes when to ask again.
+// state reports whether a direction is blocked, and returns a channel that is closed when that may have changed.
 func (n *Network) state(from, to int) (bool, <-chan struct{}) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.blocked[[2]int{from, to}], n.changed
 }
 
-// dialer gives node from its way to the others.
+// dialer returns the dial function for the node with the given index.
 func (n *Network) dialer(from int) func(context.Context, string) (net.Conn, error) {
 	return func(ctx context.Context, address string) (net.Conn, error) {
 		n.mu.Lock()
@@ -126,7 +127,7 @@ func (n *Network) dialer(from int) func(context.Context, string) (net.Conn, erro
 	}
 }
 
-// faultyConn is the dialling end of a connection: both directions pass through it.
+// faultyConn wraps the dialing end of a connection and injects faults in both directions.
 type faultyConn struct {
 	net.Conn
 	network  *Network
@@ -136,8 +137,8 @@ type faultyConn struct {
 	closed chan struct{}
 
 	mu            sync.Mutex
-	readDeadline  time.Time // deadline; guarded by mu
-	writeDeadline time.Time // deadline; guarded by mu
+	readDeadline  time.Time // guarded by mu
+	writeDeadline time.Time // guarded by mu
 }
 
 // Read implements net.Conn.
@@ -163,7 +164,7 @@ func (c *faultyConn) Write(p []byte) (int, error) {
 	return c.Conn.Write(p)
 }
 
-// waitUnblocked waits while a direction is blocked.
+// waitUnblocked waits until the direction is unblocked, the deadline passes, or the connection is closed.
 func (c *faultyConn) waitUnblocked(from, to int, deadline time.Time) error {
 	var timeout <-chan time.Time
 	for {

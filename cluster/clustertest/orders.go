@@ -7,8 +7,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// CreateOrganization makes a command that applies only once: both its id and its slug must be free. number tells them
-// apart.
+// CreateOrganization returns a command that creates an organization whose ID and slug are derived from number. The
+// command succeeds only once, because both must be unique.
 func CreateOrganization(number int) command.Command {
 	return command.Command{
 		Organization: directory.OrganizationID(fmt.Sprintf("organization-%d", number)),
@@ -21,7 +21,7 @@ func CreateOrganization(number int) command.Command {
 	}
 }
 
-// RenameOrganization makes a command that applies any number of times.
+// RenameOrganization returns a command that renames an organization. The command can be applied any number of times.
 func RenameOrganization(number int, name string) command.Command {
 	c := CreateOrganization(number)
 	fields := c.Payload.(*command.CreateOrganization).OrganizationFields

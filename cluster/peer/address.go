@@ -6,21 +6,21 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Address is where a node listens and which node it is. In raft's configuration it is written id@host:port, so that a caller
-// also states which node it expects: a node that lost its disk and came back at the same address is a different one, and must
-// neither store entries nor vote in the name of the lost one.
+// Address identifies a node and the host:port that it listens on. In the raft configuration it has the form
+// id@host:port, so that a caller can state which node it expects. A node that lost its disk and came back at the same
+// address has a new ID, and must not store entries or vote under the old ID.
 type Address struct {
-	ID   raft.ServerID // name of the certificate, "-", incarnation; "" for a seed, which may be anybody of this cluster
+	ID   raft.ServerID // certificate name + "-" + incarnation; empty for a seed, which may be any node
 	Host string        // host:port
 }
 
-// NewServerID names one life of a data directory. The incarnation's own hyphens are dropped, so that the last hyphen of an
-// id separates the two parts.
+// NewServerID returns the raft server ID for one incarnation of a node's data directory. Hyphens are removed from the
+// incarnation, so that the last hyphen in the ID separates the two parts.
 func NewServerID(node, incarnation string) raft.ServerID {
 	return raft.ServerID(node + "-" + strings.ReplaceAll(incarnation, "-", ""))
 }
 
-// NodeName returns the name in the certificate of a server.
+// NodeName returns the node name part of a server ID. It is the name in the node's certificate.
 func NodeName(id raft.ServerID) string {
 	if end := strings.LastIndexByte(string(id), '-'); end >= 0 {
 		return string(id[:end])
@@ -28,7 +28,7 @@ func NodeName(id raft.ServerID) string {
 	return string(id)
 }
 
-// ParseAddress reads an address as raft's configuration has it.
+// ParseAddress parses an address in the form used in the raft configuration: id@host:port, or host:port alone.
 func ParseAddress(server raft.ServerAddress) Address {
 	id, host, found := strings.Cut(string(server), "@")
 	if !found {
@@ -37,9 +37,9 @@ func ParseAddress(server raft.ServerAddress) Address {
 	return Address{ID: raft.ServerID(id), Host: host}
 }
 
-// Server returns the address as raft's configuration has it.
+// Server returns the address in the form used in the raft configuration.
 func (a Address) Server() raft.ServerAddress { return raft.ServerAddress(string(a.ID) + "@" + a.Host) }
 
-// Network and String implement net.Addr: raft takes a listener's address for the node's own.
+// Network and String implement net.Addr, because raft uses the listener's address as the node's own address.
 func (a Address) Network() string { return "tcp" }
 func (a Address) String() string  { return string(a.Server()) }

@@ -10,32 +10,32 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// addressBook remembers where the other nodes are, so that they are found when their addresses have changed and while their names
-// cannot be looked up.
+// addressBook caches the addresses of other nodes, so that they can be reached after their addresses change and during
+// DNS outages.
 type addressBook struct {
 	resolve func(ctx context.Context, host string) ([]string, error)
 
 	mu        sync.Mutex
-	addresses map[string]Address   // by node name: what the node called its own address when it was last met; guarded by mu
+	addresses map[string]Address   // the address that each node last announced, by node name; guarded by mu
 	hosts     map[string]*dnsEntry // by host name; guarded by mu
 }
 
-// dnsEntry is what the name servers said of a host name.
+// dnsEntry caches the DNS results for one host name.
 type dnsEntry struct {
-	ips  []string      // the newest answer, what led to a node last in front
-	err  error         // why the newest question has no answer
-	done chan struct{} // closed when the question under way is over; nil: none is
+	ips  []string      // latest result, with the IP address that last worked first
+	err  error         // error of the latest lookup
+	done chan struct{} // closed when the running lookup finishes; nil if none is running
 }
 
-// lookupTimeout bounds a look-up. It is longer than any dial, because the system's resolver asks the second name server only
-// after five seconds: the next dial finds the answer.
+// lookupTimeout limits a DNS lookup. It is longer than the dial timeout, because the system resolver waits five seconds
+// before it tries the second name server. A late result is used by the next dial.
 const lookupTimeout = 30 * time.Second
 
 func newAddressBook(resolve func(context.Context, string) ([]string, error)) *addressBook {
 	return &addressBook{resolve: resolve, addresses: map[string]Address{}, hosts: map[string]*dnsEntry{}}
 }
 
-// set notes where a node says that it is.
+// set records the address that a node announced for itself.
 func (b *addressBook) set(node Address) {
 	if node.ID == "" || node.Host == "" {
 		return
@@ -45,7 +45,7 @@ func (b *addressBook) set(node Address) {
 	b.addresses[NodeName(node.ID)] = node
 }
 
-// setIfUnknown notes where a node is that was never met.
+// setIfUnknown records a node's address unless the book already has one for that node.
 func (b *addressBook) setIfUnknown(node Address) {
 	b.mu.Lock()
 	_, ok := b.addresses[NodeName(node.ID)]
@@ -55,7 +55,7 @@ func (b *addressBook) setIfUnknown(node Address) {
 	}
 }
 
-// list returns all places, as id@host:port.
+// list returns all known addresses in the form id@host:port.
 func (b *addressBook) list() []string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -66,7 +66,7 @@ func (b *addressBook) list() []string {
 	return addresses
 }
 
-// lastAddress returns the host:port at which a server was last met, or "".
+// lastAddress returns the last known host:port of a server, or "" if there is none.
 func (b *addressBook) lastAddress(id raft.ServerID) string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -76,14 +76,15 @@ func (b *addressBook) lastAddress(id raft.ServerID) string {
 	return ""
 }
 
-// endpoint is an IP address and port to try, and the host name that led to it; or why that led nowhere.
+// endpoint is an IP address and port to dial, together with the host name that resolved to it. If the lookup failed,
+// only err is set.
 type endpoint struct {
 	host, address string
 	err           error
 }
 
-// endpoints sends where a node may be, the likeliest first: what is known at once, then what the name servers say. The channel is
-// closed when there is nothing more to come.
+// endpoints returns a channel of the endpoints at which a node may be reachable, most likely first. Cached endpoints
+// are sent immediately, followed by the results of new DNS lookups. The channel is closed after the last endpoint.
 func (b *addressBook) endpoints(ctx context.Context, to Address) <-chan endpoint {
 	candidates := []string{to.Host}
 	if last := b.lastAddress(to.ID); last != "" && last != to.Host {
@@ -124,7 +125,8 @@ func (b *addressBook) endpoints(ctx context.Context, to Address) <-chan endpoint
 	return found
 }
 
-// startLookup returns what is known of a host name, and begins to ask the name servers again. All who need the answer share it.
+// startLookup returns the cached IP addresses of host and starts a DNS lookup, unless one is already running. The
+// returned function waits for the result, which concurrent callers share.
 func (b *addressBook) startLookup(host string) (known []string, wait func(context.Context) ([]string, error)) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -163,7 +165,8 @@ func (b *addressBook) runLookup(host string, n *dnsEntry) {
 	n.done = nil
 }
 
-// recordRemoteIP notes the IP address from which a node called, for as long as the name servers say nothing of its name.
+// recordRemoteIP uses the source IP address of an incoming connection as a fallback for the node's host name, until DNS
+// returns a result for that name.
 func (b *addressBook) recordRemoteIP(node Address, from net.Addr) {
 	host, _, err := net.SplitHostPort(node.Host)
 	ip, _, remoteErr := net.SplitHostPort(from.String())
@@ -180,7 +183,7 @@ func (b *addressBook) recordRemoteIP(node Address, from net.Addr) {
 	}
 }
 
-// recordSuccess notes that an address of a host name led to a node.
+// recordSuccess moves an IP address that was dialed successfully to the front of the list for its host name.
 func (b *addressBook) recordSuccess(at endpoint) {
 	ip, _, err := net.SplitHostPort(at.address)
 	b.mu.Lock()

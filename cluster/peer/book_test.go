@@ -11,12 +11,12 @@ import (
 	"time"
 )
 
-// withHostName is how a node on loopback is called by name.
+// withHostName returns the node's address with the loopback IP address replaced by the host name b.test.
 func withHostName(node Address) Address {
 	return Address{ID: node.ID, Host: strings.Replace(node.Host, "127.0.0.1", "b.test", 1)}
 }
 
-// mustDial opens a connection and closes it again.
+// mustDial opens and closes a connection, and fails the test if the dial fails.
 func mustDial(t *testing.T, from *Link, to Address) {
 	t.Helper()
 	conn, err := from.Dial(t.Context(), ProtocolCall, to)
@@ -26,7 +26,8 @@ func mustDial(t *testing.T, from *Link, to Address) {
 	_ = conn.Close()
 }
 
-// Surroundings 2: Go waits five seconds for the first name server alone, and a follower must reach the others at once.
+// Go's resolver waits five seconds for the first name server, but a follower must be able to reach its peers
+// immediately.
 func TestDial_usesCachedAddressWhileDNSIsDown(t *testing.T) {
 	var dnsDown atomic.Bool
 	eu := newTestCA(t, "eu")
@@ -46,7 +47,7 @@ func TestDial_usesCachedAddressWhileDNSIsDown(t *testing.T) {
 	if took := time.Since(start); took > time.Second {
 		t.Errorf("it took %s to reach a node whose address is known", took)
 	}
-	// A node that is gone is seen to be gone, which the crash watch lives on.
+	// Dialing a stopped node must fail quickly, because crash detection depends on it.
 	b.Fence()
 	if _, err := a.Dial(t.Context(), ProtocolWatch, withHostName(b.config.Self)); !errors.Is(err, syscall.ECONNREFUSED) {
 		t.Errorf("dial to a node that is gone: %v, want refused", err)
@@ -56,7 +57,7 @@ func TestDial_usesCachedAddressWhileDNSIsDown(t *testing.T) {
 	}
 }
 
-// The system's resolver asks the second name server after five seconds, which is later than a dial ends.
+// The system resolver tries the second name server after five seconds, by which time the dial has timed out.
 func TestDial_usesLateDNSResultOfPreviousDial(t *testing.T) {
 	release := make(chan struct{})
 	var lookups atomic.Int64
@@ -80,7 +81,7 @@ func TestDial_usesLateDNSResultOfPreviousDial(t *testing.T) {
 	}
 }
 
-// The name servers' newest answer counts as soon as the last address fails.
+// If the cached address fails, Dial uses the result of the new DNS lookup.
 func TestDial_followsDNSChange(t *testing.T) {
 	var ip atomic.Value
 	ip.Store("127.0.0.9")
@@ -107,7 +108,8 @@ func TestDial_reportsUnknownHost(t *testing.T) {
 	}
 }
 
-// Surroundings 5: a node that has moved is found where it was last met, whatever raft's configuration says.
+// A node that has moved is dialed at the address that it last announced, even if the raft configuration still has the
+// old one.
 func TestDial_findsMovedNodeAtAnnouncedAddress(t *testing.T) {
 	eu := newTestCA(t, "eu")
 	calls := make(chan Conn, 8)
@@ -117,14 +119,15 @@ func TestDial_findsMovedNodeAtAnnouncedAddress(t *testing.T) {
 		t.Fatal("a node was found at an address that it does not have")
 	}
 	mustDial(t, b, a.config.Self)
-	<-calls // so a has heard its hello
+	<-calls // wait until a has received b's hello
 	mustDial(t, a, oldAddress)
 	if got := a.LastAddress(b.config.Self.ID); got != b.config.Self.Host {
 		t.Errorf("b was met at %q, want %q", got, b.config.Self.Host)
 	}
 }
 
-// Surroundings 19: until a replaced disk's former member is removed, the others call it. That is no unknown caller.
+// After a node's disk is replaced, peers keep dialing its old incarnation until that is removed from the cluster. These
+// calls must not be counted as rejected connections.
 func TestLink_doesNotCountCallsToOldIncarnationAsRejected(t *testing.T) {
 	eu, us := newTestCA(t, "eu"), newTestCA(t, "us")
 	calls := make(chan Conn, 8)

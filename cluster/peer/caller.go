@@ -10,16 +10,17 @@ import (
 	"time"
 )
 
-// Why a call has no answer. Either way the request may or may not have been carried out.
+// Errors returned when a call gets no response. In both cases, the peer may or may not have executed the request.
 var (
 	ErrLink      = errors.New("peer link")
-	ErrAbandoned = errors.New("the leader changed") // the caller's stop was closed
+	ErrAbandoned = errors.New("the leader changed") // the stop channel passed to Call was closed
 )
 
-// unresponsiveTimeout is after how long without any answer a connection is given up.
+// unresponsiveTimeout is how long a call must have waited, with nothing received on its connection, for the connection
+// to be closed when the call's context ends.
 const unresponsiveTimeout = time.Second
 
-// Client holds one call connection per peer, opened when first needed.
+// Client makes calls to other nodes. It keeps one connection per peer, which it opens on first use.
 type Client struct {
 	link *Link
 	done sync.WaitGroup
@@ -28,11 +29,11 @@ type Client struct {
 	conns map[string]*callConn // by address; guarded by mu
 }
 
-// NewClient makes calls over a link.
+// NewClient returns a Client that dials through link.
 func NewClient(link *Link) *Client { return &Client{link: link, conns: make(map[string]*callConn)} }
 
-// Call sends a request to a peer and waits for the answer until ctx ends or stop is closed (nil: never). The parts of the
-// body are copied before Call waits.
+// Call sends a request to a peer and waits for the response until ctx is done or stop is closed. stop may be nil. The
+// request body is the concatenation of parts, which are copied before Call waits for the response.
 func (c *Client) Call(ctx context.Context, to Address, stop <-chan struct{}, kind Kind, parts ...[]byte) ([]byte, error) {
 	conn := c.conn(to)
 	select {
@@ -70,7 +71,7 @@ func (c *Client) conn(to Address) *callConn {
 	return conn
 }
 
-// Wait returns once every connection has ended; call it after the link's fence.
+// Wait blocks until all connections have closed. Call it after Link.Fence.
 func (c *Client) Wait() { c.done.Wait() }
 
 type callResult struct {
@@ -78,14 +79,14 @@ type callResult struct {
 	err  error
 }
 
-// callConn is one connection for calls.
+// callConn is a connection that multiplexes calls to one peer.
 type callConn struct {
-	ready  chan struct{} // closed once opened or failed to
-	err    error         // why it could not be opened; set before ready is closed
+	ready  chan struct{} // closed when the dial has succeeded or failed
+	err    error         // dial error; set before ready is closed
 	conn   net.Conn      // set before ready is closed
 	outbox *Outbox
 
-	received atomic.Uint64 // frames
+	received atomic.Uint64 // number of frames received
 
 	mu      sync.Mutex
 	next    uint32
@@ -93,7 +94,8 @@ type callConn struct {
 	pending map[uint32]chan callResult
 }
 
-// run opens the connection and reads answers until it fails. Not bound to a caller's context: others share it.
+// run opens the connection and reads responses until it fails. It does not use a caller's context, because the
+// connection is shared between callers.
 func (c *callConn) run(link *Link, to Address) {
 	conn, err := link.Dial(context.Background(), ProtocolCall, to)
 	if err != nil {
@@ -115,7 +117,7 @@ func (c *callConn) run(link *Link, to Address) {
 		c.received.Add(1)
 		c.deliver(f)
 	}
-	link.recordFailure(to, err) // in TLS 1.3, a client learns only now that its certificate was rejected
+	link.recordFailure(to, err) // in TLS 1.3, a client learns of a rejected certificate only when it reads
 	_ = c.conn.Close()
 	c.outbox.Close(errors.Join(ErrLink, err))
 	writer.Wait()
@@ -131,7 +133,7 @@ func (c *callConn) deliver(f Frame) {
 	}
 }
 
-// failPending answers everything that still waits.
+// failPending fails all pending and future calls with ErrLink.
 func (c *callConn) failPending() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -165,7 +167,8 @@ func (c *callConn) call(ctx context.Context, stop <-chan struct{}, kind Kind, pa
 		case <-ctx.Done():
 			err = context.Cause(ctx)
 			if c.received.Load() == received && time.Since(start) > unresponsiveTimeout {
-				// Nothing at all came back: the path is dead, and the next call should not wait on it again.
+				// Nothing was received, so assume that the connection is dead. Close it, so that the next call dials
+				// again.
 				_ = c.conn.Close()
 			}
 		}

@@ -13,24 +13,25 @@ import (
 	"domicile/internal/seal"
 )
 
-// certificateState is what a link knows about problems with certificates.
+// certificateState tracks the certificate problems that a link has seen.
 type certificateState struct {
 	mu         sync.Mutex
-	distrusted error       // why this node's own CA file does not trust it; guarded by mu
+	distrusted error       // why this node's CA file does not trust its own certificate; guarded by mu
 	rejected   dialFailure // a peer rejected this node's certificate; guarded by mu
 	untrusted  dialFailure // this node rejected a peer's certificate; guarded by mu
 }
 
-// dialFailure is the latest failure of one kind on a connection that this node opened. Accepted connections do not
-// count: anybody who reaches the port can make a handshake fail.
+// dialFailure is the latest failure of one kind on an outgoing connection. Incoming connections are ignored, because
+// anyone who can reach the port can make a handshake fail.
 type dialFailure struct {
 	err error
 	at  time.Time
-	own *x509.Certificate // loaded at that time
+	own *x509.Certificate // this node's certificate at the time of the failure
 }
 
-// CertificateProblem returns what is wrong with this node's certificate, or with one that it met within the given time, and
-// what to do about it. It returns nil if there is no such problem, and never waits.
+// CertificateProblem returns an error that describes a problem with this node's certificate, or with the certificate of
+// a peer that it dialed within the given duration, and how to fix it. It returns nil if there is no problem. It never
+// blocks.
 func (l *Link) CertificateProblem(within time.Duration) error {
 	own := l.config.Credentials.Certificate()
 	s := &l.certificates
@@ -47,7 +48,7 @@ func (l *Link) CertificateProblem(within time.Duration) error {
 	return nil
 }
 
-// recordFailure records the error of a connection to a peer, if a certificate caused it.
+// recordFailure records the error of an outgoing connection if it was caused by a certificate.
 func (l *Link) recordFailure(to Address, err error) {
 	name := to.Host
 	if to.ID != "" {
@@ -81,12 +82,13 @@ func isRejection(err error) bool {
 	return ok && alert.Op == "remote error" && strings.Contains(alert.Err.Error(), "certificate")
 }
 
-// newRejectionError explains such an alert, which does not carry the reason.
+// newRejectionError returns an error that lists the possible reasons why a peer rejected this node's certificate. The
+// TLS alert does not include the reason.
 func newRejectionError(peer string) error {
 	return fmt.Errorf("%s rejects this node's certificate: it is revoked or expired, or its CA is not in that node's ca.pem; %s", peer, seal.RenewAdvice)
 }
 
-// checkCredentials reloads this node's files, and logs why it cannot use them.
+// checkCredentials reloads this node's certificate, key and CA files, and logs an error if they cannot be used.
 func (l *Link) checkCredentials() {
 	credentials := l.config.Credentials
 	err := credentials.Refresh()
@@ -109,8 +111,8 @@ func (l *Link) checkCredentials() {
 	}
 }
 
-// Issuer returns the id of the CA that signed the certificate that a node presents now. It opens a new connection, because
-// an older one may have been made before the certificate was renewed. This works with peers of every release.
+// Issuer returns the ID of the CA that signed a node's current certificate. It opens a new connection, because an
+// existing one may predate a certificate renewal. This works with peers of any release.
 func (l *Link) Issuer(ctx context.Context, node Address) (string, error) {
 	credentials := l.config.Credentials
 	if node.ID == l.config.Self.ID {

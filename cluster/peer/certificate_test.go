@@ -31,7 +31,8 @@ func TestThrottle_allowsEachWarningOncePerMinute(t *testing.T) {
 	})
 }
 
-// Anybody who reaches the port can send an alert, so it says nothing about this node's certificate.
+// Anyone who can reach the port can send a TLS alert, so an alert on an incoming connection does not indicate a problem
+// with this node's certificate.
 func TestCertificateProblem_ignoresIncomingConnections(t *testing.T) {
 	eu := newTestCA(t, "eu")
 	l := eu.listen("a", "1", make(chan Conn, 1))

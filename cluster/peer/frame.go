@@ -11,40 +11,42 @@ import (
 	"domicile/fsm/command"
 )
 
-// Kind tells calls apart. A frame on a call connection is: body length (4 bytes, big endian) · kind (1) · request number (4) · body. An answer
-// carries the number of its request and the kind Answer; many requests are under way at once and answers come in any
-// order. Kinds are append-only.
+// Kind identifies the type of a call. New kinds must be appended, and existing values must not change.
+//
+// A frame on a call connection consists of the body length (4 bytes, big-endian), the kind (1 byte), the request number
+// (4 bytes) and the body. A response has the kind KindResponse and the number of its request. Many requests can be in
+// flight at once, and responses can arrive in any order.
 type Kind byte
 
-// KindResponse is the kind of every answer. The others belong to those who call and answer.
+// KindResponse is the kind of all responses. Request kinds are defined by the users of this package.
 const KindResponse Kind = 0
 
 const (
 	frameHeaderSize = 9
-	// maxFrame bounds a frame's body: a command of the largest size and its preamble.
+	// maxFrame is the maximum size of a frame body. It fits the largest command and its preamble.
 	maxFrame = command.MaxCommandBytes + 4096
-	// maxOutbox bounds what may wait for a peer that does not read.
+	// maxOutbox is the maximum number of bytes buffered for a peer that is not reading.
 	maxOutbox = 32 << 20
 )
 
 var errOutboxFull = errors.New("the peer does not read")
 
-// Outbox collects frames and writes them in as few calls as the peer's pace allows: whatever gathers while one write is
-// under way leaves with the next.
+// Outbox buffers outgoing frames and writes them in batches. Frames that are queued during a write are sent together in
+// the next write.
 type Outbox struct {
-	wake chan struct{} // of capacity 1
+	wake chan struct{} // has capacity 1
 
 	mu      sync.Mutex
 	buf     []byte // guarded by mu
-	spare   []byte // memory of an earlier buf; guarded by mu
-	writing bool   // somebody writes what buf was; guarded by mu
+	spare   []byte // previous buffer, kept for reuse; guarded by mu
+	writing bool   // whether a write is in progress; guarded by mu
 	closed  error  // guarded by mu
 }
 
-// NewOutbox makes an empty one; Run or Send writes what is put into it.
+// NewOutbox returns an empty Outbox. Queued frames are written by Run or Send.
 func NewOutbox() *Outbox { return &Outbox{wake: make(chan struct{}, 1)} }
 
-// Put queues one frame and never waits; its body is the parts in a row, which are copied.
+// Put queues a frame without blocking. The frame's body is the concatenation of parts, which are copied.
 func (o *Outbox) Put(kind Kind, number uint32, parts ...[]byte) error {
 	o.mu.Lock()
 	err := o.append(kind, number, parts)
@@ -53,8 +55,8 @@ func (o *Outbox) Put(kind Kind, number uint32, parts ...[]byte) error {
 	return err
 }
 
-// Send is Put for the goroutine that reads this peer's requests, which may block until the peer accepts the answers. If no
-// other goroutine is writing, it writes directly instead of handing the frame to the writer.
+// Send is like Put, but writes the frame to w directly if no other goroutine is writing, so it may block until the peer
+// reads. It is meant for the goroutine that reads the peer's requests.
 func (o *Outbox) Send(w io.Writer, kind Kind, number uint32, parts ...[]byte) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -69,7 +71,7 @@ func (o *Outbox) Send(w io.Writer, kind Kind, number uint32, parts ...[]byte) er
 	return err
 }
 
-// append adds a frame to the buffer; mu is held.
+// append adds a frame to the buffer. The caller must hold o.mu.
 func (o *Outbox) append(kind Kind, number uint32, parts [][]byte) error {
 	size := 0
 	for _, part := range parts {
@@ -81,7 +83,7 @@ func (o *Outbox) append(kind Kind, number uint32, parts [][]byte) error {
 	if len(o.buf)+size > maxOutbox {
 		return errOutboxFull
 	}
-	o.buf = binary.BigEndian.AppendUint32(o.buf, uint32(size)) //nolint:gosec // bounded by maxOutbox
+	o.buf = binary.BigEndian.AppendUint32(o.buf, uint32(size)) // size is at most maxOutbox
 	o.buf = append(o.buf, byte(kind))
 	o.buf = binary.BigEndian.AppendUint32(o.buf, number)
 	for _, part := range parts {
@@ -90,9 +92,9 @@ func (o *Outbox) append(kind Kind, number uint32, parts [][]byte) error {
 	return nil
 }
 
-// flush writes what is in the buffer; mu is held, but not while writing.
+// flush writes the buffer to w. The caller must hold o.mu, which is released during the write.
 func (o *Outbox) flush(w io.Writer) {
-	const maxSpare = 1 << 20 // a larger buffer, grown in a burst, is given back
+	const maxSpare = 1 << 20 // larger buffers, grown during a burst, are not reused
 	full := o.buf
 	o.buf, o.spare, o.writing = o.spare[:0], nil, true
 	o.mu.Unlock()
@@ -129,7 +131,7 @@ func (o *Outbox) wakeWriter() {
 	}
 }
 
-// Close makes Put and Run end with err.
+// Close stops Run and makes later calls to Put and Send return err.
 func (o *Outbox) Close(err error) {
 	o.mu.Lock()
 	if o.closed == nil {
@@ -139,7 +141,7 @@ func (o *Outbox) Close(err error) {
 	o.wakeWriter()
 }
 
-// Frame is one frame as it was read. The body is the reader's to keep.
+// Frame is a frame returned by ReadFrame. The caller may retain Body.
 type Frame struct {
 	Kind   Kind
 	Number uint32

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// testKind is any kind.
+// testKind is an arbitrary request kind.
 const testKind Kind = 4
 
 func TestAddress_roundTrip(t *testing.T) {
@@ -25,7 +25,6 @@ func TestAddress_roundTrip(t *testing.T) {
 	}
 }
 
-// raft issue 697: a follower that restores the same snapshot over and over is caught, one that makes progress is not.
 func TestOutbox_writesQueuedFramesInOrder(t *testing.T) {
 	o := NewOutbox()
 	done := make(chan struct{})

@@ -24,51 +24,53 @@ import (
 	"domicile/internal/seal"
 )
 
-// The three kinds of connection that one listener serves, told apart by ALPN.
+// The protocols that the listener serves. They are negotiated with ALPN.
 const (
-	ProtocolRaft  = "domicile-raft/1"  // raft's own RPCs
-	ProtocolCall  = "domicile-call/1"  // frames, see frame.go
-	ProtocolWatch = "domicile-watch/1" // nothing but being open, see watch.go
+	ProtocolRaft  = "domicile-raft/1"  // raft RPCs
+	ProtocolCall  = "domicile-call/1"  // calls between nodes; see frame.go
+	ProtocolWatch = "domicile-watch/1" // idle connection for crash detection; see cluster/watch.go
 )
 
 const (
 	handshakeTimeout = 5 * time.Second
-	// maxHandshakes bounds how many may be shaking hands at once.
+	// maxHandshakes is the maximum number of concurrent incoming handshakes.
 	maxHandshakes = 64
 	maxHello      = 1024
 )
 
 var (
 	errFenced = errors.New("this node has cut itself off from its peers")
-	// errWrongNode is a node that answers at the address of another one.
+	// errWrongNode means that the caller expected a different node at this address.
 	errWrongNode = errors.New("another node than the one called is at this address")
-	// errOldIncarnation is this node under the incarnation of a data directory that it no longer has.
+	// errOldIncarnation means that the caller expected this node, but with the incarnation of a data directory that it
+	// no longer has.
 	errOldIncarnation = errors.New("this node lost the data directory that is called")
 )
 
-// Conn is an accepted connection, and who is at its other end, as certificate and hello say.
+// Conn is an accepted connection. From identifies the caller, based on its certificate and its hello message.
 type Conn struct {
 	*tls.Conn
 	From Address
 }
 
-// Config is what a link needs.
+// Config configures a Link.
 type Config struct {
 	Self        Address
 	Credentials *seal.PeerCredentials
 	Listener    net.Listener
 	// Dial opens a TCP connection to an IP address and port.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
-	// Resolve looks the IP addresses of a host name up.
+	// Resolve returns the IP addresses of a host name.
 	Resolve  func(ctx context.Context, host string) ([]string, error)
 	Logger   *slog.Logger
-	OnReject func() // counts those who may not connect to this node
-	// CheckBlocked returns nil for a node of this cluster that may connect, else the answer to its first call; nil: all may.
+	OnReject func() // called for each incoming connection that is rejected during the handshake
+	// CheckBlocked, if set, returns nil if a node of this cluster may connect. Otherwise it returns the response to
+	// send to that node's first call.
 	CheckBlocked func(from Address) []byte
 }
 
-// Link is the node's side of every connection to its peers: one listener, mutual TLS 1.3 in which both ends check region
-// and cluster before a byte is exchanged, and a fence that cuts everything at once.
+// Link manages all of a node's connections to its peers. It has one listener and uses mutual TLS 1.3. Both ends verify
+// the region and cluster before they exchange any data. Fence closes all connections at once.
 type Link struct {
 	config Config
 	book   *addressBook
@@ -84,11 +86,11 @@ type Link struct {
 	done    sync.WaitGroup
 
 	mu     sync.Mutex
-	conns  map[net.Conn]raft.ServerID // every TCP connection, and who called; guarded by mu
+	conns  map[net.Conn]raft.ServerID // all TCP connections, with the caller's ID for incoming ones; guarded by mu
 	fenced bool                       // guarded by mu
 }
 
-// NewLink makes a link that can dial; Serve makes it accept.
+// NewLink returns a Link that is ready to dial. Call Serve to accept connections.
 func NewLink(config Config) *Link {
 	return &Link{
 		config: config, book: newAddressBook(config.Resolve),
@@ -96,19 +98,21 @@ func NewLink(config Config) *Link {
 	}
 }
 
-// RecordAddress records the address that a node announced itself, as callers do in their hello.
+// RecordAddress records the address that a node announced for itself, for example in its hello message.
 func (l *Link) RecordAddress(node Address) { l.book.set(node) }
 
-// RecordReportedAddress records an address of a node that another node reported. What this node has learned directly takes precedence.
+// RecordReportedAddress records a node's address as reported by a third node. An address that is already known takes
+// precedence.
 func (l *Link) RecordReportedAddress(node Address) { l.book.setIfUnknown(node) }
 
-// KnownAddresses lists where this node has met others, as id@host:port.
+// KnownAddresses returns the last known addresses of other nodes, in the form id@host:port.
 func (l *Link) KnownAddresses() []string { return l.book.list() }
 
-// LastAddress returns the host:port at which a node was last met, or "".
+// LastAddress returns the last known host:port of a node, or "" if there is none.
 func (l *Link) LastAddress(id raft.ServerID) string { return l.book.lastAddress(id) }
 
-// Serve accepts connections until Fence. onCall and onWatch own the connections given to them and return when those end.
+// Serve accepts connections in the background until Fence is called. The handlers onCall and onWatch own the connection
+// that they receive, and must not return until they are done with it.
 func (l *Link) Serve(onCall, onWatch func(Conn)) {
 	l.onCall, l.onWatch = onCall, onWatch
 	l.done.Go(l.accept)
@@ -123,7 +127,7 @@ func (l *Link) accept() {
 			select {
 			case <-l.stopped:
 				return
-			case <-time.After(10 * time.Millisecond): // out of file descriptors, most likely
+			case <-time.After(10 * time.Millisecond): // the process has probably run out of file descriptors
 				l.config.Logger.Warn("accept a peer connection", "error", err)
 				continue
 			}
@@ -143,7 +147,7 @@ func (l *Link) accept() {
 	}
 }
 
-// handleConn proves who is calling and hands the connection to its protocol.
+// handleConn authenticates the caller and passes the connection to the handler for its protocol.
 func (l *Link) handleConn(conn net.Conn, handshakeDone func()) {
 	config := l.config.Credentials.ServerConfig()
 	config.NextProtos = []string{ProtocolRaft, ProtocolCall, ProtocolWatch}
@@ -183,7 +187,8 @@ func (l *Link) handleConn(conn net.Conn, handshakeDone func()) {
 	}
 }
 
-// rejectBlocked answers the first call of a node that may not connect, so that its operator reads why, and ends the connection.
+// rejectBlocked responds to the first call of a blocked node, so that its operator can see the reason, and then closes
+// the connection.
 func rejectBlocked(conn *tls.Conn, response []byte) {
 	defer conn.Close()
 	_ = conn.SetDeadline(time.Now().Add(time.Second))
@@ -195,8 +200,8 @@ func rejectBlocked(conn *tls.Conn, response []byte) {
 	}
 }
 
-// reportRejection reports a caller that was turned away. A connection that broke is no refusal, and neither is a call for a former
-// life of this node: the others make it until they know that this node came back without its data.
+// reportRejection counts and logs a rejected connection. Broken connections are not counted. Neither are calls to a
+// previous incarnation of this node, which peers keep making until they learn that this node has lost its data.
 func (l *Link) reportRejection(remote net.Addr, err error) {
 	var netErr net.Error
 	switch {
@@ -215,7 +220,8 @@ func (l *Link) reportRejection(remote net.Addr, err error) {
 	}
 }
 
-// serverHandshake shakes hands and reads the caller's hello: whom it calls, and who it is.
+// serverHandshake performs the TLS handshake, verifies the hello message, and returns the caller's address. The hello
+// message names both the caller and the node that it expects.
 func (l *Link) serverHandshake(conn *tls.Conn) (Address, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), handshakeTimeout)
 	defer cancel()
@@ -245,12 +251,13 @@ func (l *Link) serverHandshake(conn *tls.Conn) (Address, error) {
 	return caller, conn.SetReadDeadline(time.Time{})
 }
 
-// fallbackDelay is how long an address has for answering before the next one is tried beside it.
+// fallbackDelay is how long Dial waits for one address before it tries the next one in parallel.
 const fallbackDelay = 250 * time.Millisecond
 
 var errNoAddress = errors.New("no address was found")
 
-// Dial opens a connection of a protocol to a node, wherever the book finds it.
+// Dial opens a connection to a node for the given protocol. It tries all addresses that the address book has for the
+// node.
 func (l *Link) Dial(ctx context.Context, protocol string, to Address) (*tls.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
@@ -266,7 +273,7 @@ func (l *Link) Dial(ctx context.Context, protocol string, to Address) (*tls.Conn
 		}
 		select {
 		case results <- dialResult{conn, err}:
-		case <-ctx.Done(): // another address was quicker
+		case <-ctx.Done(): // another address succeeded first, or the dial was canceled
 			if conn != nil {
 				_ = conn.NetConn().Close()
 			}
@@ -284,9 +291,9 @@ func (l *Link) Dial(ctx context.Context, protocol string, to Address) (*tls.Conn
 			running++
 			next = time.After(fallbackDelay)
 		}
-		// Who dials again finds what a slow name server says meanwhile.
+		// Do not wait for a slow DNS lookup once all known addresses have failed. The next dial will use its result.
 		if running == 0 && (found == nil || len(tried) > 0 && next == nil) {
-			if failed == nil { // the search was cut off before it said anything
+			if failed == nil { // the lookup ended without any result
 				failed = fmt.Errorf("dial peer %s: %w", to.Host, cmp.Or(ctx.Err(), errNoAddress))
 			}
 			return nil, failed
@@ -316,7 +323,7 @@ func (l *Link) Dial(ctx context.Context, protocol string, to Address) (*tls.Conn
 	}
 }
 
-// dialAddress opens a connection to an IP address and port, and makes sure that the node is there.
+// dialAddress connects to an IP address and port, verifies the peer's certificate, and sends the hello message.
 func (l *Link) dialAddress(ctx context.Context, protocol string, to Address, address string) (*tls.Conn, error) {
 	conn, err := l.config.Dial(ctx, address)
 	if err != nil {
@@ -359,7 +366,7 @@ func encodeHello(target, caller Address) []byte {
 	w.Text(string(target.ID))
 	w.Text(string(caller.ID))
 	w.Text(caller.Host)
-	return append(binary.BigEndian.AppendUint16(nil, uint16(len(w.Bytes()))), w.Bytes()...) //nolint:gosec // names are short
+	return append(binary.BigEndian.AppendUint16(nil, uint16(len(w.Bytes()))), w.Bytes()...) // names are short enough for a 16-bit length
 }
 
 func readHello(r io.Reader) (target, caller Address, err error) {
@@ -381,8 +388,9 @@ func readHello(r io.Reader) (target, caller Address, err error) {
 	return target, caller, fields.Done()
 }
 
-// Fence closes the listener and every connection, and refuses new ones: to the peers this node is gone. Only this makes
-// them elect another leader when the disk hangs, for raft's own shutdown would wait for the disk.
+// Fence closes the listener and all connections and prevents new ones, so that the node appears to be down. When the
+// disk hangs, this is the only way to make the peers elect another leader, because shutting down raft would wait for
+// the disk.
 func (l *Link) Fence() {
 	l.mu.Lock()
 	if l.fenced {
@@ -402,7 +410,7 @@ func (l *Link) Fence() {
 	}
 }
 
-// setCaller notes who called on a connection.
+// setCaller records the server ID of the caller on an incoming connection.
 func (l *Link) setCaller(conn net.Conn, id raft.ServerID) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -411,7 +419,7 @@ func (l *Link) setCaller(conn net.Conn, id raft.ServerID) {
 	}
 }
 
-// Disconnect closes every connection on which a server called.
+// Disconnect closes all incoming connections from the given server.
 func (l *Link) Disconnect(id raft.ServerID) {
 	l.mu.Lock()
 	var matched []net.Conn
@@ -426,16 +434,16 @@ func (l *Link) Disconnect(id raft.ServerID) {
 	}
 }
 
-// Wait returns once no accepted connection is being served any more; call it after Fence.
+// Wait blocks until the handlers of all accepted connections have returned. Call it after Fence.
 func (l *Link) Wait() { l.done.Wait() }
 
-// trackedConn is a TCP connection that the fence knows.
+// trackedConn is a TCP connection that is registered with its Link, so that Fence can close it.
 type trackedConn struct {
 	net.Conn
 	link *Link
 
-	certificate atomic.Pointer[x509.Certificate] // of the other end; nil: not known yet
-	checked     *seal.Authorities                // that trust it; only for recheck
+	certificate atomic.Pointer[x509.Certificate] // the peer's certificate; nil until the handshake is complete
+	checked     *seal.Authorities                // CAs that the certificate was last checked against; used only by recheckCertificates
 }
 
 // Close implements net.Conn.
@@ -446,9 +454,9 @@ func (c *trackedConn) Close() error {
 	return c.Conn.Close()
 }
 
-// After how long without an acknowledgement, or with a peer that takes nothing, a connection is given up. TCP by itself
-// doubles its pauses for minutes, and would go on waiting long after a partition has healed. raft sends snapshots on its
-// connections, and a peer with a slow disk may be a while in taking them.
+// These timeouts close a connection when sent data stays unacknowledged or the peer stops reading. Without them, TCP
+// would back off for minutes and keep waiting long after a partition has healed. Raft connections have a longer timeout
+// because they carry snapshots, which a peer with a slow disk may be slow to read.
 const (
 	peerAckTimeout = time.Second
 	raftAckTimeout = 5 * time.Second
@@ -481,10 +489,10 @@ func (l *Link) track(conn net.Conn, timeout time.Duration) (net.Conn, error) {
 	return tracked, nil
 }
 
-// streamLayer gives raft's transport its connections.
+// streamLayer implements raft.StreamLayer on top of a Link.
 type streamLayer struct{ *Link }
 
-// StreamLayer returns raft's side of the link.
+// StreamLayer returns the raft.StreamLayer that raft's transport uses to dial and accept connections.
 func (l *Link) StreamLayer() raft.StreamLayer { return streamLayer{l} }
 
 // Accept implements net.Listener.
@@ -497,13 +505,15 @@ func (s streamLayer) Accept() (net.Conn, error) {
 	}
 }
 
-// Close implements net.Listener. The fence closes the listener, which is not raft's alone.
+// Close implements net.Listener. It does nothing, because the listener is shared with other protocols and is closed by
+// Fence.
 func (s streamLayer) Close() error { return nil }
 
-// Addr implements net.Listener: the address under which this node is a member.
+// Addr implements net.Listener. It returns this node's address in the raft configuration.
 func (s streamLayer) Addr() net.Addr { return s.config.Self }
 
-// Dial implements raft.StreamLayer. A node that calls itself, as the crash watch does, gets a pipe.
+// Dial implements raft.StreamLayer. If the node dials itself, as it does during crash detection, Dial returns an
+// in-memory pipe.
 func (s streamLayer) Dial(server raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	to := ParseAddress(server)
 	if to.ID == "" {

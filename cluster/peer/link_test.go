@@ -18,7 +18,7 @@ import (
 	"domicile/internal/seal"
 )
 
-// testCA signs nodes for one region.
+// testCA issues node certificates for one region.
 type testCA struct {
 	t    *testing.T
 	cert []byte
@@ -37,7 +37,7 @@ func newTestCA(t *testing.T, region string) *testCA {
 	return &testCA{t: t, cert: cert, key: key}
 }
 
-// listen makes the link of a node, which counts the calls that reach it.
+// listen starts a Link for a node. The Link sends each incoming call connection to calls.
 func (a *testCA) listen(node, incarnation string, calls chan<- Conn) *Link {
 	a.t.Helper()
 	cert, key, err := seal.IssueNode(a.cert, a.key, node, nil, time.Now(), time.Hour)
@@ -80,7 +80,7 @@ func (a *testCA) listen(node, incarnation string, calls chan<- Conn) *Link {
 	return l
 }
 
-// closedByPeer reports whether the other side closes the connection.
+// closedByPeer reports whether the peer closes the connection within ten seconds.
 func closedByPeer(t *testing.T, conn net.Conn) bool {
 	t.Helper()
 	if err := conn.SetReadDeadline(time.Now().Add(10 * time.Second)); err != nil {
@@ -104,7 +104,7 @@ func TestLink_identifiesCaller(t *testing.T) {
 	}
 }
 
-// A dial that is given up while addresses are looked for is an error, never a nil connection.
+// A dial that is canceled during address lookup must return an error, not a nil connection with a nil error.
 func TestLink_canceledDialReturnsError(t *testing.T) {
 	eu := newTestCA(t, "eu")
 	calls := make(chan Conn, 1)
@@ -112,7 +112,7 @@ func TestLink_canceledDialReturnsError(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	var wg sync.WaitGroup
-	for range 64 { // so many that the search sometimes ends first
+	for range 64 { // enough goroutines that the lookup sometimes finishes first
 		wg.Go(func() {
 			for range 500 {
 				if conn, err := a.Dial(ctx, ProtocolCall, b.config.Self); conn != nil || !errors.Is(err, context.Canceled) {
@@ -125,7 +125,7 @@ func TestLink_canceledDialReturnsError(t *testing.T) {
 	wg.Wait()
 }
 
-// A node that lost its disk is somebody else: it must neither store nor vote in the name of its former self.
+// A node that lost its disk has a new identity. It must not store entries or vote under its old ID.
 func TestLink_rejectsCallToOldIncarnation(t *testing.T) {
 	eu := newTestCA(t, "eu")
 	calls := make(chan Conn, 1)
@@ -150,7 +150,7 @@ func TestLink_rejectsWrongNodeAtAddress(t *testing.T) {
 	}
 }
 
-// A caller cannot take another name than its certificate's.
+// A caller must use the node name in its certificate.
 func TestLink_rejectsNameThatDiffersFromCertificate(t *testing.T) {
 	eu := newTestCA(t, "eu")
 	calls := make(chan Conn, 1)

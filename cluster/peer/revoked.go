@@ -8,15 +8,17 @@ import (
 	"time"
 )
 
-// recheckInterval is how long a connection may outlast the trust in its certificate.
+// recheckInterval is how often the certificates of open connections are checked again. It limits how long a connection
+// stays open after its certificate is revoked.
 const recheckInterval = 2 * time.Second
 
-// recordPeerCertificate notes with which certificate the other end of a connection shook hands.
+// recordPeerCertificate stores the certificate that the peer presented in the handshake.
 func recordPeerCertificate(conn *tls.Conn) {
 	conn.NetConn().(*trackedConn).certificate.Store(conn.ConnectionState().PeerCertificates[0])
 }
 
-// recheckCertificates closes connections whose certificate was revoked, or whose authority was dropped, until the fence.
+// recheckCertificates periodically closes connections whose certificate has been revoked or whose CA is no longer
+// trusted. It runs until Fence is called.
 func (l *Link) recheckCertificates() {
 	ticker := time.NewTicker(recheckInterval)
 	defer ticker.Stop()

@@ -8,10 +8,11 @@ import (
 
 const (
 	throttleInterval = time.Minute
-	maxThrottled     = 256 // different warnings per interval
+	maxThrottled     = 256 // maximum number of distinct warnings per interval
 )
 
-// throttle lets each warning through once a minute. Peers retry several times a second, and would flood the log.
+// throttle limits each distinct warning to once a minute. Peers retry several times a second and would otherwise flood
+// the log.
 type throttle struct {
 	mu     sync.Mutex
 	logged map[string]time.Time // guarded by mu

@@ -7,12 +7,14 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// admitCandidate lets raft consider a candidate that has no vote in this node's configuration (possibly raft issue 472).
+// admitCandidate makes raft consider a candidate that is not a voter in this node's configuration (possibly raft issue
+// 472).
 //
-// raft rejects such a candidate. But this node may have been down when the candidate got its vote, and it can only learn of
-// that from a leader, so a live majority would never elect one. The Raft thesis (section 4.1) has servers process vote
-// requests without consulting their configuration. raft uses the header's ID for nothing but that check and records the vote
-// by address, so the ID is replaced with that of a known voter. Terms and logs are compared as usual.
+// raft rejects such a candidate. However, this node may have been down when the candidate was promoted, and can learn
+// of the promotion only from a leader, so a live majority might never elect one. According to the Raft thesis (section
+// 4.1), servers process vote requests without consulting their configuration. raft uses the ID in the header only for
+// this check and records the vote by address, so admitCandidate replaces the ID with that of a known voter. Terms and
+// logs are compared as usual.
 func (t *Transport) admitCandidate(rpc raft.RPC) {
 	var header *raft.RPCHeader
 	switch args := rpc.Command.(type) {
@@ -35,8 +37,8 @@ func (t *Transport) admitCandidate(rpc raft.RPC) {
 
 var errNotVoter = errors.New("this node has no vote")
 
-// checkVoter keeps a node without a vote from asking for votes, which the other nodes no longer check. A late TimeoutNow makes
-// even such a node a candidate (raft issue 727).
+// checkVoter prevents a nonvoter from requesting votes, since admitCandidate disables that check on the receiving side.
+// A late TimeoutNow request can turn even a nonvoter into a candidate (raft issue 727).
 func (t *Transport) checkVoter(header raft.RPCHeader) error {
 	isSelf := func(s raft.Server) bool { return s.Suffrage == raft.Voter && string(s.ID) == string(header.ID) }
 	if r := t.raft.Load(); r == nil || !slices.ContainsFunc(r.GetConfiguration().Configuration().Servers, isSelf) {

@@ -2,10 +2,10 @@ package raftfix
 
 import "github.com/hashicorp/raft"
 
-// LimitCommitIndex limits the commit index of a request to the entries that the request covers (raft issue 733).
+// LimitCommitIndex caps the commit index of a request at the last entry that the request covers (raft issue 733).
 //
-// A follower commits up to the leader's index whatever its own log holds there. A former leader may hold entries there that
-// were never committed.
+// Otherwise a follower commits up to the leader's commit index without checking that its log matches that far. If the
+// follower is a former leader, its log may contain entries that were never committed.
 func LimitCommitIndex(args *raft.AppendEntriesRequest) {
 	covered := args.PrevLogEntry
 	if n := len(args.Entries); n > 0 {

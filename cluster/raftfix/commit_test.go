@@ -6,8 +6,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// A former leader that comes back holds entries that were never committed. It must not apply them because its successor, which has
-// sent it nothing yet, has committed others in their place.
+// A former leader may rejoin with entries that were never committed. It must not apply them just because the new
+// leader, which has not sent it any entries yet, has committed different entries at the same indexes.
 func TestLimitCommitIndex_stopsAtLastEntryOfRequest(t *testing.T) {
 	for _, test := range []struct{ prev, last, commit, want uint64 }{
 		{prev: 3, commit: 7, want: 3}, {prev: 3, last: 5, commit: 7, want: 5}, {prev: 3, last: 9, commit: 7, want: 7}, {prev: 7, commit: 7, want: 7}, {},

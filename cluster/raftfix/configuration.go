@@ -9,7 +9,8 @@ import (
 // GuardConfigurations returns a store that calls onLost when a leader fails to write a configuration entry (raft issue
 // 726). onLost must stop the node.
 //
-// A leader adopts a new configuration even if it could not store it, and would count votes by a configuration that no log has.
+// A leader adopts a new configuration even if it failed to store it, and would then count votes using a configuration
+// that is not in any log.
 func (t *Transport) GuardConfigurations(store raft.LogStore, onLost func(error)) raft.LogStore {
 	return guardedLog{LogStore: store, transport: t, onLost: onLost}
 }

@@ -8,14 +8,14 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// maxElectionTimeout allows for disks that take 600 ms per flush.
+// maxElectionTimeout is long enough for an election on disks that take 600 ms per fsync.
 const maxElectionTimeout = 5 * time.Second
 
-// BackOffElections doubles the election timeout while terms pass without a leader, and resets it when there is one. It
-// returns when ctx ends. There is no upstream issue.
+// BackOffElections doubles the election timeout whenever the term increases without a leader, and resets the timeout
+// once a leader is elected. It runs until ctx is done. There is no upstream issue.
 //
-// An election takes eight flushes in sequence, so with a fixed timeout none would ever finish on slow disks. A node that is
-// only cut off keeps its timeout, because pre-vote keeps its term from rising.
+// An election requires eight sequential fsyncs, so with a fixed timeout it would never finish on slow disks. A
+// partitioned node keeps its timeout, because pre-vote prevents its term from increasing.
 func BackOffElections(ctx context.Context, r *raft.Raft) error {
 	changes := make(chan raft.Observation, 1)
 	observer := raft.NewObserver(changes, false, func(o *raft.Observation) bool {

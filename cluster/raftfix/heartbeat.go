@@ -2,19 +2,21 @@ package raftfix
 
 import "github.com/hashicorp/raft"
 
-// SetHeartbeatHandler implements raft.Transport. It discards raft's handler (raft issues 695, 742 and 717).
+// SetHeartbeatHandler implements raft.Transport. It ignores raft's handler and installs handleHeartbeat instead (raft
+// issues 695, 742 and 717).
 //
-// That handler runs on the goroutine of a connection, where it changes the term and the role while the main loop relies on
-// them. A replaced leader can then store a command under its successor's term, which makes the logs differ for good. It can
-// also write an older term over a newer one.
+// raft's handler runs on the connection's goroutine, and changes the term and role while the main loop relies on them.
+// A deposed leader can then store a command under its successor's term, which makes the logs diverge permanently. The
+// handler can also overwrite a newer term with an older one.
 func (t *Transport) SetHeartbeatHandler(func(raft.RPC)) {
 	t.Network.SetHeartbeatHandler(t.handleHeartbeat)
 }
 
-// handleHeartbeat leaves every change of state to the main loop.
+// handleHeartbeat handles a heartbeat and leaves all state changes to raft's main loop.
 //
-// The main loop waits for the disk, and a leader must not lose its lease because its followers have slow disks. So a
-// heartbeat of the current term gets its response here, and raft sees a copy later, as if the network had delayed it.
+// The main loop blocks on disk writes, and a leader must not lose its lease just because its followers have slow disks.
+// A heartbeat for the current term is therefore acknowledged here, and raft receives a copy later, as if the network
+// had delayed it.
 func (t *Transport) handleHeartbeat(rpc raft.RPC) {
 	args, ok := rpc.Command.(*raft.AppendEntriesRequest)
 	if !ok || args.Term != t.currentTerm() || t.raft.Load().State() == raft.Shutdown {
@@ -23,7 +25,7 @@ func (t *Transport) handleHeartbeat(rpc raft.RPC) {
 	}
 	select {
 	case t.requests <- raft.RPC{Command: args, RespChan: make(chan raft.RPCResponse, 1)}:
-	default: // The main loop is busy and has a request waiting. The next heartbeat follows soon.
+	default: // The main loop is busy and a request is already queued. Another heartbeat will follow soon.
 	}
 	header := raft.RPCHeader{ProtocolVersion: args.ProtocolVersion}
 	rpc.Respond(&raft.AppendEntriesResponse{RPCHeader: header, Term: args.Term, Success: true}, nil)

@@ -6,21 +6,24 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// handlePreVote has raft handle a pre-vote request, but rejects it if this node has just voted. There is no upstream issue.
+// handlePreVote passes a pre-vote request to raft, but denies the pre-vote if this node has voted recently. There is no
+// upstream issue.
 //
-// raft grants a pre-vote even while the election that it voted in is still open. On slow disks a candidate needs longer for its
-// own vote than its followers wait, so they start rival elections, and the vote splits again and again.
+// raft grants a pre-vote even while the election that it voted in is still in progress. On slow disks, a candidate
+// takes longer to store its own vote than its followers wait, so they start competing elections and the vote splits
+// repeatedly.
 func (t *Transport) handlePreVote(rpc raft.RPC) {
 	response := t.call(rpc)
 	result, ok := response.Response.(*raft.RequestPreVoteResponse)
 	if r, voted := t.raft.Load(), t.voted.Load(); ok && r != nil && voted != nil {
-		// Half of the timeout has passed for certain before a candidate of that election tries again on a fast disk.
+		// Even on a fast disk, a candidate waits longer than half the timeout before it retries, so this does not delay
+		// its next attempt.
 		result.Granted = result.Granted && time.Since(*voted) > r.ReloadableConfig().ElectionTimeout/2
 	}
 	rpc.Respond(response.Response, response.Error)
 }
 
-// ObserveVotes returns a store that tells the transport when a vote was written.
+// ObserveVotes returns a store that records the time of each vote in the transport.
 func (t *Transport) ObserveVotes(store raft.StableStore) raft.StableStore {
 	return observedVotes{StableStore: store, transport: t}
 }

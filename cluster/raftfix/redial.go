@@ -12,7 +12,7 @@ import (
 const (
 	// MaxPool is the number of idle connections that the network may keep to each peer.
 	MaxPool = 3
-	// redialWindow limits the retries to errors that came at once.
+	// redialWindow restricts retries to requests that failed immediately.
 	redialWindow = 100 * time.Millisecond
 )
 
@@ -36,9 +36,10 @@ func (t *Transport) RequestPreVote(
 	return redial(func() error { return t.Network.RequestPreVote(id, to, args, resp) })
 }
 
-// redial repeats a request that failed on a pooled connection to a process that has ended. There is no upstream issue.
+// redial retries a request that failed on a pooled connection to a process that has exited. There is no upstream issue.
 //
-// raft requests each vote once, so a lost request costs an election timeout. Each attempt removes one connection from the pool.
+// raft sends each vote request only once, so a lost request costs an election timeout. Each failed attempt removes one
+// connection from the pool.
 func redial(request func() error) error {
 	start := time.Now()
 	err := request()

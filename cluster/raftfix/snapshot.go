@@ -6,13 +6,16 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// handleSnapshot has raft install a snapshot, unless this node has already applied later entries (raft issues 721 and 248).
+// handleSnapshot passes a snapshot to raft, unless this node has already applied later entries (raft issues 721 and
+// 248).
 //
-// A leader that misses responses underestimates its follower, and sends a snapshot. raft would install it and take the
-// follower's state back in time. It is acknowledged instead, which is true because the node holds every entry that it covers.
+// If responses are lost, a leader underestimates its follower's progress and sends a snapshot. raft would install the
+// snapshot and roll back the follower's state. Instead, the snapshot is acknowledged and discarded. This is safe
+// because the node already has every entry that the snapshot covers.
 func (t *Transport) handleSnapshot(rpc raft.RPC) {
 	args := rpc.Command.(*raft.InstallSnapshotRequest)
-	// A heartbeat shows whether raft accepts the sender as its leader, and that the main loop has finished all earlier requests.
+	// Send raft a heartbeat first. The response shows whether raft accepts the sender as leader, and ensures that the
+	// main loop has finished all earlier requests.
 	heartbeat := t.call(raft.RPC{Command: &raft.AppendEntriesRequest{RPCHeader: args.RPCHeader, Term: args.Term}})
 	result, ok := heartbeat.Response.(*raft.AppendEntriesResponse)
 	if r := t.raft.Load(); !ok || !result.Success || r == nil || r.AppliedIndex() <= args.LastLogIndex {
@@ -20,14 +23,16 @@ func (t *Transport) handleSnapshot(rpc raft.RPC) {
 		return
 	}
 	go func() {
-		_, err := io.Copy(io.Discard, rpc.Reader) // The connection carries further requests after the snapshot.
+		_, err := io.Copy(io.Discard, rpc.Reader) // Drain the snapshot, because the connection is reused for later requests.
 		rpc.Respond(&raft.InstallSnapshotResponse{Term: args.Term, Success: err == nil}, err)
 	}()
 }
 
-// installSnapshot stops the node if its log contradicts the snapshot that raft has installed (raft issue 697).
+// installSnapshot lets raft install a snapshot, and stops the node if its log conflicts with that snapshot (raft issue
+// 697).
 //
-// raft keeps such a log, and then rejects all entries. The next start deletes the log, so nothing may be appended to it until then.
+// raft keeps the conflicting log and then rejects all new entries. The log is deleted at the next startup, and nothing
+// may be appended to it before then.
 func (t *Transport) installSnapshot(rpc raft.RPC, args *raft.InstallSnapshotRequest) {
 	response := t.call(rpc)
 	var entry raft.Log

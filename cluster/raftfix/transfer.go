@@ -8,11 +8,12 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// successorTimeout is how long the successor of a leader has to start its election.
+// successorTimeout is how long the target of a leadership transfer has to start its election.
 const successorTimeout = time.Second
 
-// TimeoutNow implements raft.Transport with a shorter timeout than the network's, because the leader accepts no writes while
-// it waits. If the successor starts its election later after all, that costs one election and nothing else.
+// TimeoutNow implements raft.Transport. It uses a shorter timeout than the underlying transport, because the leader
+// accepts no writes while it waits. If the target starts its election after the timeout, the only cost is one extra
+// election.
 func (t *Transport) TimeoutNow(
 	id raft.ServerID, to raft.ServerAddress, args *raft.TimeoutNowRequest, resp *raft.TimeoutNowResponse,
 ) error {
@@ -28,22 +29,22 @@ func (t *Transport) TimeoutNow(
 	}
 }
 
-// TransferWatch detects a leadership transfer that never ends (raft issue 696).
+// TransferWatch detects a leadership transfer that never finishes (raft issue 696).
 //
-// If a leader steps down during a transfer, raft may never clear its "transfer in progress" flag. When the node leads again,
-// raft rejects every entry, and the node keeps leading. Only a restart clears the flag.
+// If a leader steps down during a transfer, raft may never clear its "transfer in progress" flag. When the node becomes
+// leader again, raft rejects every entry but does not step down. Only a restart clears the flag.
 type TransferWatch struct {
-	// Limit is how long raft may reject entries in one term.
+	// Limit is how long raft may keep rejecting entries within one term before the transfer is considered stuck.
 	Limit time.Duration
-	// OnStuck is called for every rejection after that.
+	// OnStuck is called for every rejection after Limit has passed.
 	OnStuck func(elapsed time.Duration)
 
 	mu    sync.Mutex
-	term  uint64    // of the first rejection; guarded by mu
-	since time.Time // of the first rejection, or zero; guarded by mu
+	term  uint64    // term of the first rejection; guarded by mu
+	since time.Time // time of the first rejection, or zero; guarded by mu
 }
 
-// Observe takes the result of an attempt to append an entry in a term.
+// Observe records the result of an attempt to append an entry in the given term.
 func (w *TransferWatch) Observe(err error, term uint64) {
 	if elapsed := w.recordResult(err, term); elapsed > w.Limit {
 		w.OnStuck(elapsed)

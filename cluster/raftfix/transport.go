@@ -29,10 +29,10 @@ type Transport struct {
 	closeOnce sync.Once
 }
 
-// NewTransport wraps a network. The caller must call Attach after raft.NewRaft, and Close at the end. onStaleLog must restart
-// the node.
+// NewTransport returns a Transport that wraps network. The caller must call Attach after raft.NewRaft, and Close when
+// done. onStaleLog is called if the log conflicts with an installed snapshot, and must restart the node.
 func NewTransport(network Network, logs raft.LogStore, onStaleLog func()) *Transport {
-	// The buffer holds a heartbeat while the main loop is busy, see handleHeartbeat.
+	// The channel's buffer holds one heartbeat while the main loop is busy; see handleHeartbeat.
 	t := &Transport{Network: network, logs: logs, onStaleLog: onStaleLog, requests: make(chan raft.RPC, 1), closed: make(chan struct{})}
 	go t.receive()
 	return t
@@ -41,7 +41,7 @@ func NewTransport(network Network, logs raft.LogStore, onStaleLog func()) *Trans
 // Attach connects the transport to the raft instance that uses it.
 func (t *Transport) Attach(r *raft.Raft) { t.raft.Store(r) }
 
-// currentTerm returns raft's term. Before Attach it returns 0, which no request has.
+// currentTerm returns raft's current term. Before Attach it returns 0, which never matches the term of a request.
 func (t *Transport) currentTerm() uint64 {
 	if r := t.raft.Load(); r != nil {
 		return r.CurrentTerm()
@@ -83,7 +83,7 @@ func (t *Transport) deliver(rpc raft.RPC) {
 	}
 }
 
-// call delivers a request and returns raft's response, instead of sending it.
+// call delivers a request to raft and returns the response instead of sending it to the peer.
 func (t *Transport) call(rpc raft.RPC) raft.RPCResponse {
 	responses := make(chan raft.RPCResponse, 1)
 	rpc.RespChan = responses

@@ -11,11 +11,13 @@ const (
 
 // OrderVotes returns a store that writes the candidate of a vote before its term (raft issues 746 and 661).
 //
-// raft writes the term first. A crash between the two writes leaves a vote in the new term for the previous candidate, which
-// raft then confirms without comparing logs. In the reverse order, a crash leaves a vote in a term that is over.
+// raft writes the term first. A crash between the two writes then leaves a vote for the previous candidate in the new
+// term, and raft later grants that vote without comparing logs. In the reverse order, a crash only leaves a vote in a
+// past term, which is harmless.
 func OrderVotes(store raft.StableStore) raft.StableStore { return &orderedVotes{StableStore: store} }
 
-// orderedVotes needs no lock: only raft's main loop writes votes, and it always writes both parts.
+// orderedVotes needs no lock, because only raft's main loop writes votes, and it always writes both the term and the
+// candidate.
 type orderedVotes struct {
 	raft.StableStore
 	pendingTerm uint64

@@ -19,26 +19,26 @@ import (
 	"domicile/internal/seal"
 )
 
-// errDamagedBackup is a backup that opened, but does not hold what it was given.
+// errDamagedBackup means that a backup was decrypted successfully, but its contents do not match its digest.
 var errDamagedBackup = errors.New("the backup is damaged")
 
-// backupChunk is how much of a backup is looked at together.
+// backupChunk is the buffer size for reading a backup.
 const backupChunk = 64 << 10
 
-// BackupSummary is what a verified backup holds, or a node's disk.
+// BackupSummary describes the ledger in a verified backup or on a node's disk.
 type BackupSummary struct {
 	Region  string
 	Cluster string
-	Seq     uint64            // of the last command in it
-	Time    time.Time         // of that command
-	Key     string            // id of the key that it is sealed with
-	Size    int64             // bytes in clear, as raft's Restore wants to know
-	Digest  [sha256.Size]byte // of the ledger, as state.View.Digest gives it
+	Seq     uint64            // seq of the last command
+	Time    time.Time         // time of the last command
+	Key     string            // ID of the encryption key
+	Size    int64             // plaintext size in bytes, which raft's Restore requires
+	Digest  [sha256.Size]byte // see state.View.Digest
 
 	Organizations, Users, Groups, Tokens, Connections, Sessions int
 }
 
-// backupLabel is the first line of a backup. Earlier releases ignore the field that it adds.
+// backupLabel is the first line of a backup. Older releases ignore the Founded field.
 type backupLabel struct {
 	label
 	Founded *time.Time `json:"founded,omitempty"`
@@ -52,7 +52,7 @@ func (l backupLabel) encode() []byte {
 	return fmt.Appendf(nil, "domicile %s %d %s\n", labelBackup, labelFormat, raw)
 }
 
-// BackupLabel is what the first line of a backup says about its ledger.
+// BackupLabel identifies the ledger in a backup. It is read from the backup's first line.
 type BackupLabel struct {
 	Region  string    `json:"region"`
 	Cluster string    `json:"cluster"`
@@ -74,8 +74,9 @@ func ReadBackupLabel(r io.Reader) (BackupLabel, error) {
 	return l, nil
 }
 
-// WriteBackup streams the whole ledger to w, sealed: a label line, then a sealed stream of the snapshot and its SHA-256,
-// with the line as AAD. The view must be of the given region and cluster. After an error what was written is useless.
+// WriteBackup writes an encrypted backup of the whole ledger to w. A backup is a label line followed by a sealed stream
+// of the snapshot and its SHA-256 hash, with the label line as additional authenticated data (AAD). The view must
+// belong to the region and cluster of id. If WriteBackup fails, the partial output must be discarded.
 func WriteBackup(w io.Writer, view *state.View, keyring *seal.Keyring, id seal.Identity) error {
 	if have := view.Identity(); !id.SameCluster(seal.Identity{Region: have.Region, Cluster: have.Cluster}) {
 		return fmt.Errorf("write backup: the ledger is of region %q cluster %s, not of region %q cluster %s",
@@ -110,10 +111,13 @@ func WriteBackup(w io.Writer, view *state.View, keyring *seal.Keyring, id seal.I
 	return nil
 }
 
-// ReadBackup opens what WriteBackup wrote and returns a reader of the snapshot in it. A backup of another region or cluster
-// is refused before anything is decrypted, one sealed with a key that the ring lacks by the key's id. The
-// reader hands out only bytes that are authentic, but that the backup is whole is known only at its io.EOF. To restore a
-// running cluster, call VerifyBackupOf first: it gives the size, and raft panics over a snapshot that does not restore.
+// ReadBackup opens a backup written by WriteBackup and returns a reader for its snapshot. A backup of another region or
+// cluster is rejected before anything is decrypted. If the key ring lacks the backup's key, the error includes the key
+// ID.
+//
+// The reader returns only authenticated bytes, but the backup is not known to be complete until the reader returns
+// io.EOF. Before restoring into a running cluster, call VerifyBackupOf: it returns the size, and raft panics if a
+// snapshot fails to restore.
 func ReadBackup(r io.Reader, keyring *seal.Keyring, id seal.Identity) (io.Reader, error) {
 	reader, _, err := openBackup(r, keyring, id)
 	if err != nil {
@@ -122,15 +126,15 @@ func ReadBackup(r io.Reader, keyring *seal.Keyring, id seal.Identity) (io.Reader
 	return reader, nil
 }
 
-// BackupKeys returns the ids of the keys that a backup says it needs.
+// BackupKeys returns the IDs of the keys that are needed to restore a backup, according to its label.
 func BackupKeys(r io.Reader) ([]string, error) {
 	found, _, err := readLabel(r, labelBackup)
 	return append(strings.Fields(found.Also), found.Key), err
 }
 
-// VerifyBackup proves that a backup of whatever region and cluster its first line names restores with the keys of a ring:
-// it reads it to its end, restores it into a scratch ledger, and compares that ledger's digest with the one taken when the
-// backup was written. It needs the memory of a second ledger.
+// VerifyBackup checks that a backup can be restored with the given key ring. It takes the region and cluster from the
+// backup's label. It reads the whole backup, restores it into a temporary ledger, and compares that ledger's digest
+// with the digest stored in the backup. This needs enough memory for a second ledger.
 func VerifyBackup(r io.Reader, keyring *seal.Keyring) (BackupSummary, error) {
 	found, line, err := readLabel(r, labelBackup)
 	if err != nil {
@@ -140,8 +144,8 @@ func VerifyBackup(r io.Reader, keyring *seal.Keyring) (BackupSummary, error) {
 	return VerifyBackupOf(whole, keyring, seal.Identity{Region: found.Region, Cluster: found.Cluster})
 }
 
-// VerifyBackupOf is VerifyBackup for a backup that must be of the given region and cluster; another is refused before
-// anything is decrypted.
+// VerifyBackupOf is like VerifyBackup, but rejects a backup of any other region or cluster than the given one before
+// decrypting anything.
 func VerifyBackupOf(r io.Reader, keyring *seal.Keyring, id seal.Identity) (BackupSummary, error) {
 	reader, found, err := openBackup(r, keyring, id)
 	if err != nil {
@@ -151,7 +155,7 @@ func VerifyBackupOf(r io.Reader, keyring *seal.Keyring, id seal.Identity) (Backu
 	if err != nil {
 		return BackupSummary{}, fmt.Errorf("verify backup: %w", err)
 	}
-	if _, err := io.Copy(io.Discard, reader); err != nil { // to the end: only there it is whole
+	if _, err := io.Copy(io.Discard, reader); err != nil { // truncation is detected only at EOF
 		return BackupSummary{}, fmt.Errorf("verify backup: %w", err)
 	}
 	summary := Summarize(view)
@@ -162,7 +166,7 @@ func VerifyBackupOf(r io.Reader, keyring *seal.Keyring, id seal.Identity) (Backu
 	return summary, nil
 }
 
-// Summarize says what a ledger holds; Key and Size are left out.
+// Summarize returns a summary of the ledger. It does not set Key or Size.
 func Summarize(view *state.View) BackupSummary {
 	id := view.Identity()
 	s := BackupSummary{
@@ -209,7 +213,8 @@ func openBackup(r io.Reader, keyring *seal.Keyring, id seal.Identity) (*backupRe
 	return &backupReader{plain: bufio.NewReaderSize(plain, backupChunk+sha256.Size), digest: sha256.New()}, found, nil
 }
 
-// backupReader hands out all but the last 32 bytes, and compares those with the digest of the others.
+// backupReader returns all but the last 32 bytes of the decrypted stream, and verifies that those 32 bytes are the
+// SHA-256 hash of the rest.
 type backupReader struct {
 	plain  *bufio.Reader
 	digest hash.Hash

@@ -17,7 +17,7 @@ import (
 	"domicile/internal/seal"
 )
 
-// newBackupView returns a ledger with n organizations that carry the marker.
+// newBackupView returns a ledger with n organizations, each of which contains marker.
 func newBackupView(t *testing.T, id seal.Identity, n int) *state.View {
 	t.Helper()
 	s := state.New(state.Identity{Region: id.Region, Cluster: id.Cluster})
@@ -170,7 +170,7 @@ func TestBackup_detectsCorruption(t *testing.T) {
 	}
 }
 
-// What was sealed wrongly opens, but is noticed by its digest.
+// A backup with a missing or wrong digest decrypts successfully, but fails the digest check.
 func TestReadBackup_checksDigest(t *testing.T) {
 	ring := seal.GenerateKeyring()
 	line := label{Region: testIdentity.Region, Cluster: testIdentity.Cluster}.encode(labelBackup)
@@ -209,7 +209,7 @@ func TestWriteBackup_returnsWriteError(t *testing.T) {
 	}
 }
 
-// shortWriter takes room bytes, like a disk that fills up.
+// shortWriter accepts up to room bytes and then fails, like a disk that fills up.
 type shortWriter struct{ room int64 }
 
 func (w *shortWriter) Write(p []byte) (int, error) {
@@ -220,7 +220,7 @@ func (w *shortWriter) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// A backup restores into the replicated memory itself, not only into a scratch ledger.
+// A backup can be restored into the real state machine, not only into the temporary ledger used for verification.
 func TestBackup_restoresIntoFSM(t *testing.T) {
 	ring := seal.GenerateKeyring()
 	view := newBackupView(t, testIdentity, 100)
@@ -259,7 +259,8 @@ func FuzzReadLabel(f *testing.F) {
 	})
 }
 
-// The copy of a deleted organization is sealed like a backup, and names its ledger and the keys of its secrets.
+// The copy of a deleted organization is sealed like a backup. Its label identifies the ledger and the keys that its
+// secrets need.
 func TestBackup_supportsSingleOrganization(t *testing.T) {
 	old, s := seal.GenerateKeyring(), newBackupView(t, testIdentity, 3).Fork()
 	const id = "org-00001"

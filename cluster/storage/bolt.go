@@ -15,17 +15,18 @@ import (
 
 const (
 	boltFile    = "raft.db"
-	compactFile = "raft.db.compact" // what an interrupted compaction leaves
+	compactFile = "raft.db.compact" // temporary file for compaction and resealing
 
-	// boltMmapSize is reserved address space, not memory: while raft.db is smaller, growing it never waits for readers.
+	// boltMmapSize is the initial size of the memory map. It reserves address space, not memory. As long as raft.db is
+	// smaller, growing the file does not have to wait for readers.
 	boltMmapSize = 1 << 30
 
-	// compactBatch is how many bytes one transaction of a compaction moves.
+	// compactBatch is the number of bytes that compaction copies per transaction.
 	compactBatch = 16 << 20
 )
 
-// boltOptions keeps commits short: the list of free pages is found again at start instead of being written each time. That
-// scan is why raft.db must stay small, see compact.
+// boltOptions returns the options for opening raft.db. To keep commits fast, the freelist is not written with each
+// commit, but rebuilt by a scan at startup. Because of that scan, raft.db must stay small; see compact.
 func boltOptions(lockTimeout time.Duration) *bbolt.Options {
 	return &bbolt.Options{
 		Timeout:         lockTimeout,
@@ -35,7 +36,7 @@ func boltOptions(lockTimeout time.Duration) *bbolt.Options {
 	}
 }
 
-// openBolt opens raft.db, rewritten first if it is mostly free pages.
+// openBolt opens raft.db, and compacts it first if it consists mostly of free pages.
 func openBolt(settings Settings, dir string, logger *slog.Logger) (*raftboltdb.BoltStore, error) {
 	path := filepath.Join(dir, boltFile)
 	if err := os.Remove(filepath.Join(dir, compactFile)); err != nil && !errors.Is(err, os.ErrNotExist) {
@@ -59,7 +60,7 @@ func openBolt(settings Settings, dir string, logger *slog.Logger) (*raftboltdb.B
 	}
 	start := time.Now()
 	if err := compact(dir, settings.lockTimeout); err != nil {
-		// The old file is whole. A node that starts with a large log is better than one that does not.
+		// The old file is intact, and it is better to start with a large log than not to start at all.
 		logger.Warn("cannot compact the log", "error", err, "file_bytes", file.Size(), "free_bytes", free)
 		_ = os.Remove(filepath.Join(dir, compactFile))
 	} else {
@@ -79,7 +80,7 @@ func openBoltFile(path string, lockTimeout time.Duration) (*raftboltdb.BoltStore
 	return store, nil
 }
 
-// compact copies raft.db into a new file and puts that in its place; the file is whole at every moment.
+// compact copies raft.db to a new file and atomically renames the copy over the original.
 func compact(dir string, lockTimeout time.Duration) (err error) {
 	from, to := filepath.Join(dir, boltFile), filepath.Join(dir, compactFile)
 	src, err := bbolt.Open(from, 0o600, boltOptions(lockTimeout))
@@ -88,8 +89,8 @@ func compact(dir string, lockTimeout time.Duration) (err error) {
 	}
 	defer func() { err = errors.Join(err, src.Close()) }()
 	options := boltOptions(lockTimeout)
-	options.NoSync = true       // once, below
-	options.InitialMmapSize = 0 // grows by what is needed
+	options.NoSync = true       // synced once, below
+	options.InitialMmapSize = 0 // grow only as needed
 	dst, err := bbolt.Open(to, 0o600, options)
 	if err != nil {
 		return fmt.Errorf("compact: %w", err)
@@ -103,7 +104,7 @@ func compact(dir string, lockTimeout time.Duration) (err error) {
 	return syncDirectory(dir)
 }
 
-// syncDirectory makes created, renamed and removed names in dir survive a power loss.
+// syncDirectory calls fsync on dir, so that the creation, renaming and removal of its files survive a power loss.
 func syncDirectory(dir string) error {
 	d, err := os.Open(dir)
 	if err != nil {

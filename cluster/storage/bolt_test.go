@@ -19,7 +19,7 @@ func boltSize(t *testing.T, dir string) int64 {
 	return info.Size()
 }
 
-// createMostlyEmptyLog leaves a raft.db of some megabytes with entries 990..1000 and a vote in it.
+// createMostlyEmptyLog creates a raft.db of several megabytes that contains only entries 990 to 1000 and a vote.
 func createMostlyEmptyLog(t *testing.T, bench *fixture) {
 	t.Helper()
 	s := bench.open(t)
@@ -96,7 +96,7 @@ func TestOpen_skipsCompactionBelowThresholds(t *testing.T) {
 	}
 }
 
-// A compaction that fails leaves the log as it was, and the node starts.
+// If compaction fails, the log is unchanged and the node still starts.
 func TestOpen_succeedsIfCompactionFails(t *testing.T) {
 	bench := newFixture(t)
 	createMostlyEmptyLog(t, bench)

@@ -1,7 +1,8 @@
-// Package storage keeps the data of one node on disk: the raft log, the vote and the snapshots, and it creates backups.
-// Everything is encrypted for one region and cluster. It also detects a disk that hangs or fills up.
-// It never writes ledger data in clear text, never opens a file of another region or cluster, never returns before the disk
-// has answered, and never decides how a node reacts to a failing disk.
+// Package storage stores a node's raft log, vote and snapshots on disk, and reads and writes backups. Ledger data is
+// always encrypted and bound to one region and cluster, so files of another region or cluster cannot be opened.
 //
-// storage.go opens a directory and assembles the layers. DESIGN.md describes the files, and why they are as they are.
+// The package also detects a disk that hangs or fills up, but leaves it to the caller to react. A call never returns
+// before its disk operation has finished.
+//
+// storage.go opens a data directory and assembles the layers. DESIGN.md describes the files and the design decisions.
 package storage

@@ -12,9 +12,11 @@ import (
 
 const exclusionFile = "excluded.json"
 
-// Exclusion records that a node's data differs from that of the majority, so that it stays out of service after a restart.
+// Exclusion records that a node's data differs from the majority's, so that the node stays out of service after a
+// restart.
 type Exclusion struct {
-	// Incarnation is that of node.json. A restore from this directory creates a new one, which ends the exclusion.
+	// Incarnation is the incarnation in node.json. Restoring from this directory creates a new incarnation, which ends
+	// the exclusion.
 	Incarnation string    `json:"incarnation"`
 	Time        time.Time `json:"time"`
 	Reason      string    `json:"reason"`
@@ -29,7 +31,7 @@ func (e Exclusion) Write(dir string) error {
 	return writeDurably(filepath.Join(dir, exclusionFile), append(raw, '\n'))
 }
 
-// ReadExclusion returns the exclusion of an incarnation, or nil if it has none.
+// ReadExclusion returns the exclusion recorded for an incarnation, or nil if there is none.
 func ReadExclusion(dir, incarnation string) (*Exclusion, error) {
 	path := filepath.Join(dir, exclusionFile)
 	raw, err := os.ReadFile(path)

@@ -16,8 +16,9 @@ import (
 	"domicile/internal/seal"
 )
 
-// Inspect refuses a data directory that Open would refuse because of whose it is or which keys sealed it. It only reads, and
-// may look at the directory of a running node; one that is not there, or holds nothing yet, is fine.
+// Inspect returns an error if Open would reject a data directory because it belongs to another node or needs a key that
+// is not in the key ring. It does not modify the directory, so it is safe to use while the node is running. A missing
+// or empty directory is not an error.
 func Inspect(dir string, keyring *seal.Keyring, id seal.Identity) error {
 	path := filepath.Join(dir, nodeFile)
 	raw, err := os.ReadFile(path)
@@ -35,21 +36,21 @@ func Inspect(dir string, keyring *seal.Keyring, id seal.Identity) error {
 		return fmt.Errorf("%s: %w", dir, err)
 	}
 	for _, inspect := range []func(string, *seal.Keyring, seal.Identity) error{inspectSnapshot, inspectLog} {
-		if err := inspect(dir, keyring, id); err != nil && !errors.Is(err, fs.ErrNotExist) { // a running node clears up
+		if err := inspect(dir, keyring, id); err != nil && !errors.Is(err, fs.ErrNotExist) { // a running node may have deleted the file
 			return fmt.Errorf("%s: %w", dir, err)
 		}
 	}
 	return nil
 }
 
-// inspectSnapshot opens the beginning of the newest snapshot.
+// inspectSnapshot checks that the beginning of the newest snapshot can be decrypted.
 func inspectSnapshot(dir string, keyring *seal.Keyring, id seal.Identity) error {
 	snapshots := sealedSnapshots{dir: filepath.Join(dir, snapshotDirectory)}
 	newest, err := snapshots.newestName()
 	if err != nil || newest == "" {
 		return err
 	}
-	file, err := os.Open(filepath.Join(snapshots.dir, newest, "state.bin")) // raft's name
+	file, err := os.Open(filepath.Join(snapshots.dir, newest, "state.bin")) // file name used by raft
 	if err != nil {
 		return err
 	}
@@ -67,7 +68,7 @@ func inspectSnapshot(dir string, keyring *seal.Keyring, id seal.Identity) error 
 	return nil
 }
 
-// inspectLog opens the last entry of the log, unless a running node has it.
+// inspectLog checks that the last log entry can be decrypted. It skips the check if a running node has locked the log.
 func inspectLog(dir string, keyring *seal.Keyring, id seal.Identity) error {
 	path := filepath.Join(dir, boltFile)
 	if _, err := os.Stat(path); err != nil {

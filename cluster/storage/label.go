@@ -14,34 +14,35 @@ import (
 const (
 	labelFormat  = 1
 	maxLabelSize = 1 << 10
-	maxLabelKeys = 64 // ids of keys that fit into a label
+	maxLabelKeys = 64 // maximum number of key IDs in label.Also
 )
 
-// Kinds of labelled files.
+// Kinds of labeled files.
 const (
 	labelSnapshot = "snapshot"
 	labelBackup   = "backup"
 )
 
-// errForeignFile is a file of another region or cluster; nothing of it was decrypted.
+// errForeignFile means that a file belongs to another region or cluster. It is returned before anything is decrypted.
 var errForeignFile = errors.New("it belongs to another region or cluster")
 
-// label says in clear what a sealed file is. It is the file's first line, so `head -1` shows it to an operator, and it is
-// the AAD of all that follows, so it cannot be altered:
+// label is the plaintext header of a sealed file. It is the file's first line, so an operator can view it with `head
+// -1`. It is also the additional authenticated data (AAD) for the rest of the file, so it cannot be altered. For
+// example:
 //
 //	domicile backup 1 {"region":"eu","cluster":"…","seq":4711,"time":"2026-03-01T09:30:00Z","key":"1f3c5a77"}
 type label struct {
 	Region  string `json:"region"`
 	Cluster string `json:"cluster"`
-	Index   uint64 `json:"index,omitempty"` // of raft; snapshots only
+	Index   uint64 `json:"index,omitempty"` // raft index; snapshots only
 	Term    uint64 `json:"term,omitempty"`
-	Seq     uint64 `json:"seq,omitempty"` // of the ledger; backups only, like the rest
+	Seq     uint64 `json:"seq,omitempty"` // ledger seq; this and the following fields are for backups only
 	Time    string `json:"time,omitempty"`
-	Key     string `json:"key,omitempty"`  // id of the key that it was sealed with
-	Also    string `json:"also,omitempty"` // ids of other keys that secrets in it need
+	Key     string `json:"key,omitempty"`  // ID of the key that the file is sealed with
+	Also    string `json:"also,omitempty"` // IDs of other keys needed for secrets in the backup
 }
 
-// encode returns the label as a file's first line.
+// encode returns the label formatted as the first line of a file.
 func (l label) encode(kind string) []byte {
 	raw, err := json.Marshal(l)
 	if err != nil {
@@ -50,7 +51,7 @@ func (l label) encode(kind string) []byte {
 	return fmt.Appendf(nil, "domicile %s %d %s\n", kind, labelFormat, raw)
 }
 
-// check refuses a file of another place.
+// check returns an error if the file belongs to another region or cluster.
 func (l label) check(id seal.Identity) error {
 	if id.SameCluster(seal.Identity{Region: l.Region, Cluster: l.Cluster}) {
 		return nil
@@ -59,12 +60,12 @@ func (l label) check(id seal.Identity) error {
 		l.Region, l.Cluster, id.Region, id.Cluster)
 }
 
-// readLabel reads the first line of r, and nothing beyond. It returns the line too, for use as AAD.
+// readLabel parses the first line of r without reading past it. It also returns the raw line, for use as AAD.
 func readLabel(r io.Reader, kind string) (l label, line []byte, err error) {
 	line, err = readLine(r)
 	prefix := []byte("domicile " + kind + " ")
 	rest, ok := bytes.CutPrefix(line, prefix)
-	if !ok && !bytes.HasPrefix(prefix, line) { // wherever its first line ends
+	if !ok && !bytes.HasPrefix(prefix, line) { // a wrong prefix takes precedence over a read error
 		return label{}, nil, fmt.Errorf("%w: this is no %s file", seal.ErrNotAuthentic, kind)
 	}
 	if err != nil {
@@ -81,7 +82,8 @@ func readLabel(r io.Reader, kind string) (l label, line []byte, err error) {
 	return l, line, nil
 }
 
-// readLine reads up to and with the first newline, byte by byte: what follows belongs to another reader.
+// readLine reads up to and including the first newline. It reads one byte at a time, so that the rest of r is left for
+// the caller.
 func readLine(r io.Reader) ([]byte, error) {
 	var line []byte
 	var next [1]byte

@@ -12,9 +12,11 @@ import (
 
 const lockFile = "lock"
 
-// lockDirectory makes this process the only one that uses a data directory, until the file is closed or the process ends.
-// raft.db has a lock of its own, but compaction replaces raft.db, and unfinished snapshots may be removed only by their
-// owner. It waits for a previous process to end.
+// lockDirectory takes an exclusive lock on a data directory, waiting up to timeout for another process to release it.
+// The lock is held until the returned file is closed or the process exits.
+//
+// The lock on raft.db is not sufficient, because compaction replaces that file, and only the process that owns the
+// directory may remove unfinished snapshots.
 func lockDirectory(dir string, timeout time.Duration) (*os.File, error) {
 	path := filepath.Join(dir, lockFile)
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
@@ -34,7 +36,7 @@ func lockDirectory(dir string, timeout time.Duration) (*os.File, error) {
 		case time.Now().After(deadline):
 			return nil, errors.Join(newInUseError(dir, timeout), f.Close())
 		}
-		time.Sleep(20 * time.Millisecond) // flock cannot wait for a limited time
+		time.Sleep(20 * time.Millisecond) // poll, because flock has no timeout
 	}
 }
 

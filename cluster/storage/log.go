@@ -12,20 +12,22 @@ import (
 	"domicile/internal/seal"
 )
 
-// maxScratch bounds the memory that sealedLog keeps between calls: a full batch of raft's, 64 entries of 128 KiB, fits.
+// maxScratch is the largest buffer that sealedLog keeps between calls. It fits a full raft batch of 64 entries of 128
+// KiB each.
 const maxScratch = 10 << 20
 
-// sealedLog seals the entries of a raft.LogStore. Index, term, type and time stay readable, as raft-boltdb needs them;
-// Data is sealed with index, term, type and the sealed Extensions as AAD, so no entry can be moved, stripped or passed off
-// as another. Data is sealed even if empty, Extensions only if there are any.
+// sealedLog wraps a raft.LogStore and encrypts its entries. Index, term, type and time stay in plaintext, because
+// raft-boltdb needs them. Data is sealed with the index, term, type and sealed Extensions as additional authenticated
+// data (AAD), so an entry cannot be moved, stripped of its extensions, or substituted for another. Data is sealed even
+// if it is empty. Extensions is sealed only if it is not empty.
 type sealedLog struct {
 	raft.LogStore
 	box     *seal.Box
 	tally   *logTally
 	metrics *metrics
 
-	mu      sync.Mutex // StoreLogs, one at a time, as in bbolt
-	scratch []byte     // sealed bytes; the inner store copies them; guarded by mu
+	mu      sync.Mutex // serializes StoreLogs, as bbolt does anyway
+	scratch []byte     // ciphertext buffer, which the inner store copies; guarded by mu
 	entries []raft.Log // guarded by mu
 	refs    []*raft.Log
 }
@@ -42,7 +44,7 @@ func newSealedLog(inner raft.LogStore, keyring *seal.Keyring, id seal.Identity, 
 // StoreLog implements raft.LogStore.
 func (s *sealedLog) StoreLog(log *raft.Log) error { return s.StoreLogs([]*raft.Log{log}) }
 
-// StoreLogs implements raft.LogStore. It leaves the given entries as they are.
+// StoreLogs implements raft.LogStore. It does not modify logs.
 func (s *sealedLog) StoreLogs(logs []*raft.Log) error {
 	start := time.Now()
 	s.mu.Lock()
@@ -62,7 +64,7 @@ func (s *sealedLog) StoreLogs(logs []*raft.Log) error {
 	return nil
 }
 
-// seal fills refs with sealed copies of logs and returns their sealed size.
+// seal fills s.refs with encrypted copies of logs and returns their total encrypted size.
 func (s *sealedLog) seal(logs []*raft.Log) int64 {
 	size := 0
 	for _, log := range logs {
@@ -71,7 +73,7 @@ func (s *sealedLog) seal(logs []*raft.Log) int64 {
 			size += len(log.Extensions) + seal.Overhead
 		}
 	}
-	// With all the room there from the start, the slices taken below stay where they are.
+	// Reserve the full size up front, so that the buffers are not reallocated while slices point into them.
 	s.scratch = slices.Grow(s.scratch[:0], size)
 	s.entries = slices.Grow(s.entries[:0], len(logs))[:len(logs)]
 	s.refs = s.refs[:0]
@@ -94,11 +96,11 @@ func (s *sealedLog) sealPart(plain, aad []byte) []byte {
 	return slices.Clip(s.scratch[start:])
 }
 
-// GetLog implements raft.LogStore. An entry that does not open is an error that names it and the reason.
+// GetLog implements raft.LogStore. If the entry cannot be decrypted, the error includes its index and the cause.
 func (s *sealedLog) GetLog(index uint64, log *raft.Log) error {
 	var entry raft.Log
 	if err := s.LogStore.GetLog(index, &entry); err != nil {
-		return err // raft compares raft.ErrLogNotFound by identity
+		return err // not wrapped, because raft compares with raft.ErrLogNotFound using ==
 	}
 	if err := s.open(index, &entry); err != nil {
 		return fmt.Errorf("log entry %d cannot be opened: %w", index, err)
@@ -125,8 +127,9 @@ func (s *sealedLog) open(index uint64, entry *raft.Log) error {
 	return nil
 }
 
-// entryAAD names one part of one entry. AppendedAt is not in it: it is only operational, and the inner store's format does
-// not promise to keep it to the nanosecond.
+// entryAAD returns the additional authenticated data for an entry's Data or, if extensions is true, for its Extensions.
+// AppendedAt is not included, because it is only informational and the inner store does not guarantee nanosecond
+// precision.
 func entryAAD(log *raft.Log, sealedExtensions []byte, extensions bool) []byte {
 	aad := make([]byte, 0, 18+len(sealedExtensions))
 	aad = binary.BigEndian.AppendUint64(aad, log.Index)

@@ -13,7 +13,7 @@ import (
 	"domicile/internal/seal"
 )
 
-// newTestSealedLog returns the sealed log alone, without cache and watchdog, over a real raft.db.
+// newTestSealedLog returns a sealedLog that wraps bolt directly, without the cache and the watchdog.
 func newTestSealedLog(t testing.TB, bolt raft.LogStore, ring *seal.Keyring, id seal.Identity) *sealedLog {
 	t.Helper()
 	return newSealedLog(bolt, ring, id, new(logTally), newMetrics())
@@ -113,7 +113,8 @@ func TestSealedLog_rejectsAlteredEntries(t *testing.T) {
 	}
 }
 
-// A whole record under another's key passes as that other one unless the index inside is compared.
+// An intact record that was moved to another index still decrypts, so GetLog must also check the index stored in the
+// record.
 func TestSealedLog_rejectsMovedRecords(t *testing.T) {
 	moved := singleRecordStore{newLogEntries(1, 1, 1)[0]}
 	sealed := newTestSealedLog(t, &moved, seal.GenerateKeyring(), testIdentity)
@@ -122,7 +123,7 @@ func TestSealedLog_rejectsMovedRecords(t *testing.T) {
 	}
 }
 
-// singleRecordStore answers every index with the same record, as an altered file would.
+// singleRecordStore is a raft.LogStore that returns the same record for every index, to simulate a tampered file.
 type singleRecordStore struct{ record *raft.Log }
 
 func (m *singleRecordStore) FirstIndex() (uint64, error)          { return 1, nil }
@@ -235,7 +236,7 @@ func BenchmarkStoreLogs(b *testing.B) {
 					if err := logs.StoreLogs(batch); err != nil {
 						b.Fatal(err)
 					}
-					if (index-oldest)*uint64(shape.size) > 64<<20 { // as compaction does
+					if (index-oldest)*uint64(shape.size) > 64<<20 { // delete old entries, as log compaction does
 						b.StopTimer()
 						if err := logs.DeleteRange(oldest, index); err != nil {
 							b.Fatal(err)
@@ -249,7 +250,7 @@ func BenchmarkStoreLogs(b *testing.B) {
 	}
 }
 
-// BenchmarkSealEntry is the cost of sealing alone: the inner store does nothing.
+// BenchmarkSealEntry measures only the cost of encryption, using an inner store that does no I/O.
 func BenchmarkSealEntry(b *testing.B) {
 	for _, size := range []int{1 << 10, 128 << 10} {
 		b.Run(fmt.Sprintf("%dKiB", size>>10), func(b *testing.B) {

@@ -15,28 +15,28 @@ import (
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 )
 
-// One step of a copy is one transaction. It ends at whichever of these limits it reaches first.
+// Each step of a log copy is one transaction, which ends when it reaches either of these limits.
 const (
 	copyEntries = 1024
 	copyBytes   = 4 << 20
 )
 
-// progressInterval is how often a long copy logs how far it is.
+// progressInterval is how often a long-running copy logs its progress.
 const progressInterval = 10 * time.Second
 
-// journal records the writes to a logFile that a running copy has to repeat.
+// journal records the writes to a logFile that a running copy must replay.
 type journal struct {
 	mu      sync.Mutex
 	keys    map[string]bool // all keys of the stable store; guarded by mu
 	pending *changes        // nil unless a copy is running; guarded by mu
 }
 
-// changes are the writes since a copy's last step.
+// changes holds the writes made since the last step of a copy.
 type changes struct {
 	lowest    uint64      // the lowest index that was stored
 	deletions [][2]uint64 // first and last index
 	keys      map[string]bool
-	err       error // a write failed, so its effect is unknown
+	err       error // set if a write failed, in which case its effect is unknown
 }
 
 // begin starts recording. All keys count as changed, because the copy has none yet.
@@ -89,18 +89,18 @@ func (j *journal) recordSet(key []byte, err error) {
 	}
 }
 
-// logCopy copies raft.db into a new file, and seals each entry with the active key. Rewriting the entries in place would
+// logCopy copies raft.db to a new file and reseals each entry with the active key. Rewriting the entries in place would
 // leave the old ciphertext in bbolt's free pages.
 type logCopy struct {
 	config       Config
 	file         *logFile
 	from, to     *raftboltdb.BoltStore
 	source, sink *sealedLog
-	next         uint64 // the entries before it are copied
+	next         uint64 // index of the next entry to copy
 }
 
-// rewriteLog replaces raft.db with a copy that is sealed with the active key. raft goes on using the log meanwhile, and
-// waits only for the last step. Until then the old file is the valid one, so an error or a crash loses nothing.
+// rewriteLog replaces raft.db with a copy that is sealed with the active key. raft keeps using the log during the copy
+// and is blocked only for the last step. The old file remains valid until then, so an error or a crash loses no data.
 func rewriteLog(ctx context.Context, file *logFile, config Config) error {
 	c, err := beginLogCopy(file, config)
 	if err != nil {
@@ -124,7 +124,7 @@ func rewriteLog(ctx context.Context, file *logFile, config Config) error {
 }
 
 func beginLogCopy(file *logFile, config Config) (*logCopy, error) {
-	path := filepath.Join(config.Dir, compactFile) // a start removes it
+	path := filepath.Join(config.Dir, compactFile) // leftovers are removed at startup
 	if err := os.RemoveAll(path); err != nil {
 		return nil, err
 	}
@@ -140,8 +140,8 @@ func beginLogCopy(file *logFile, config Config) (*logCopy, error) {
 	return &logCopy{config: config, file: file, from: from, to: to, source: sealed(from), sink: sealed(to)}, nil
 }
 
-// step repeats the recorded changes, copies some entries, and reports whether it reached the end of the log. A write that
-// races with it is in the journal for the next step.
+// step replays the recorded changes, copies one batch of entries, and reports whether it reached the end of the log.
+// Concurrent writes are recorded in the journal for the next step.
 func (c *logCopy) step() (done bool, err error) {
 	if err := c.replay(c.file.journal.take()); err != nil {
 		return false, err
@@ -160,7 +160,7 @@ func (c *logCopy) step() (done bool, err error) {
 		entry := new(raft.Log)
 		err := c.source.GetLog(c.next, entry)
 		if errors.Is(err, raft.ErrLogNotFound) {
-			continue // it was just deleted, or a snapshot was installed over this gap
+			continue // the entry was just deleted, or lies in a gap left by an installed snapshot
 		}
 		if err != nil {
 			return false, err
@@ -188,14 +188,14 @@ func (c *logCopy) replay(changed *changes) error {
 		if err == nil {
 			err = c.to.Set([]byte(key), value)
 		}
-		if err != nil && !errors.Is(err, raftboltdb.ErrKeyNotFound) { // its only write had failed
+		if err != nil && !errors.Is(err, raftboltdb.ErrKeyNotFound) { // the key is missing if its only write failed
 			return err
 		}
 	}
 	return nil
 }
 
-// replace blocks all calls to the log, copies what is left, and puts the copy in the place of raft.db.
+// replace blocks all access to the log, copies the remaining entries, and renames the copy to raft.db.
 func (c *logCopy) replace() (err error) {
 	c.file.mu.Lock()
 	defer c.file.mu.Unlock()
@@ -210,14 +210,14 @@ func (c *logCopy) replace() (err error) {
 	close(c.file.replaced)
 	c.file.store, c.file.replaced = c.to, make(chan struct{})
 	if err := syncDirectory(c.config.Dir); err != nil {
-		// A power loss could bring the old file back, without the entries that raft stores from now on.
+		// A power loss could undo the rename and lose all entries that raft stores from now on.
 		c.config.OnFailure("replace_log", err)
 		return err
 	}
 	return nil
 }
 
-// close closes whichever of the two files is not the log.
+// close closes the old file if it was replaced. Otherwise it closes and removes the unfinished copy.
 func (c *logCopy) close() error {
 	c.file.journal.end()
 	if store, _ := c.file.current(); store == c.to {

@@ -16,16 +16,17 @@ import (
 	bolterrors "go.etcd.io/bbolt/errors"
 )
 
-// logFile is raft.db. It passes calls on to the open file, and lets a logCopy take that file's place while raft runs.
+// logFile wraps raft.db. It forwards calls to the open file, and lets a logCopy replace that file while raft is
+// running.
 type logFile struct {
-	mu       sync.RWMutex          // calls hold it for reading, a replacement for writing
+	mu       sync.RWMutex          // read-locked by calls, write-locked to replace store
 	store    *raftboltdb.BoltStore // guarded by mu
-	replaced chan struct{}         // closed and renewed with store; guarded by mu
+	replaced chan struct{}         // closed and recreated when store is replaced; guarded by mu
 
 	journal *journal
 }
 
-// openLogFile opens raft.db, or creates it.
+// openLogFile opens raft.db, creating it if necessary.
 func openLogFile(config Config) (*logFile, error) {
 	keys, err := stableKeys(filepath.Join(config.Dir, boltFile), config.Settings.lockTimeout)
 	if err != nil {
@@ -38,8 +39,8 @@ func openLogFile(config Config) (*logFile, error) {
 	return &logFile{store: store, replaced: make(chan struct{}), journal: &journal{keys: keys}}, nil
 }
 
-// stableKeys lists the keys of the stable store in a closed file. raft-boltdb has no method for it, and a copy must not
-// lose a key that this process has never written.
+// stableKeys returns the keys of the stable store in the file at path, which must not be open. A log copy must include
+// keys that this process has never written, and raft-boltdb has no method to list them.
 func stableKeys(path string, lockTimeout time.Duration) (map[string]bool, error) {
 	keys := make(map[string]bool)
 	if file, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) || err == nil && file.Size() == 0 {
@@ -53,7 +54,7 @@ func stableKeys(path string, lockTimeout time.Duration) (map[string]bool, error)
 		return nil, fmt.Errorf("open %s: %w", path, err)
 	}
 	err = db.View(func(tx *bbolt.Tx) error {
-		bucket := tx.Bucket([]byte("conf")) // raft-boltdb's name
+		bucket := tx.Bucket([]byte("conf")) // bucket name used by raft-boltdb
 		if bucket == nil {
 			return nil
 		}
@@ -139,7 +140,7 @@ func (f *logFile) SetUint64(key []byte, value uint64) error {
 	return err
 }
 
-// current returns the open file, and a channel that is closed when another one takes its place.
+// current returns the open store and a channel that is closed when the store is replaced.
 func (f *logFile) current() (*raftboltdb.BoltStore, <-chan struct{}) {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
@@ -152,7 +153,8 @@ func (f *logFile) Stats() bbolt.Stats {
 	return store.Stats()
 }
 
-// RunMetrics exports the statistics of whichever file is open, until ctx ends.
+// RunMetrics exports the statistics of the current file until ctx is done. It switches to the new file when the file is
+// replaced.
 func (f *logFile) RunMetrics(ctx context.Context, interval time.Duration) {
 	for ctx.Err() == nil {
 		store, replaced := f.current()
@@ -168,7 +170,7 @@ func (f *logFile) RunMetrics(ctx context.Context, interval time.Duration) {
 	}
 }
 
-// Close closes the file. No copy may be running.
+// Close closes the file. It must not be called while a log copy is running.
 func (f *logFile) Close() error {
 	store, _ := f.current()
 	return store.Close()

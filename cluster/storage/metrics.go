@@ -6,7 +6,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// metrics are what an operator sees of a node's disk.
+// metrics holds the Prometheus metrics for a node's disk.
 type metrics struct {
 	appendSeconds   prometheus.Histogram
 	appendBytes     prometheus.Counter
@@ -60,17 +60,18 @@ func (m *metrics) collectors() []prometheus.Collector {
 	}
 }
 
-// logTally counts appended bytes, and where the newest snapshot began.
+// logTally counts the bytes appended to the log, and how many of them the newest snapshot covers.
 type logTally struct{ appended, covered atomic.Int64 }
 
 func (t *logTally) add(n int64) { t.appended.Add(n) }
 
-// mark returns the present count, for cover to be called with once a snapshot that began now is complete.
+// mark returns the current count. Call it when a snapshot starts, and pass the result to markCovered when the snapshot
+// is complete.
 func (t *logTally) mark() int64 { return t.appended.Load() }
 
 func (t *logTally) markCovered(mark int64) { t.covered.Store(mark) }
 
 func (t *logTally) sinceSnapshot() int64 {
-	covered := t.covered.Load() // first: appended only grows
+	covered := t.covered.Load() // loaded first, so that the result is never negative
 	return t.appended.Load() - covered
 }

@@ -16,22 +16,25 @@ const (
 	nodeFile       = "node.json"
 	nodeFileFormat = 1
 
-	// restoringFile is what node.json is called while the directory is made over: no node starts on it.
+	// restoringFile is the temporary name of node.json during a restore. It prevents a node from starting with the
+	// directory.
 	restoringFile = "node.json.restoring"
 )
 
-// NodeFile is node.json: whose data directory this is, and in which of its lives.
+// NodeFile is the content of node.json. It identifies the node that owns a data directory, and the directory's
+// incarnation.
 type NodeFile struct {
 	Format      int       `json:"format"`
 	Region      string    `json:"region"`
 	Cluster     string    `json:"cluster"`
 	Node        string    `json:"node"`
-	Incarnation string    `json:"incarnation"` // random; a node that lost its directory comes back as another incarnation
+	Incarnation string    `json:"incarnation"` // random; changes when a node loses its data directory
 	Created     time.Time `json:"created"`
 }
 
-// LoadNodeFile reads node.json from the data directory, or makes both at the first start: call it before Open. It
-// refuses a directory of another region, cluster or node, and one that holds a log but no node.json.
+// LoadNodeFile reads node.json from the data directory. On the first start, it creates the directory and the file. Call
+// it before Open. It returns an error if the directory belongs to another region, cluster or node, or if it contains a
+// log but no node.json.
 func LoadNodeFile(dir string, id seal.Identity) (incarnation string, created bool, err error) {
 	path := filepath.Join(dir, nodeFile)
 	raw, err := os.ReadFile(path)
@@ -70,7 +73,7 @@ func parseNodeFile(raw []byte) (NodeFile, error) {
 	return record, nil
 }
 
-// check compares whose directory it is with who we are.
+// check returns an error if the data directory does not belong to the node with the given identity.
 func (f NodeFile) check(id seal.Identity) error {
 	const advice = "point the node at its own data directory or certificate; data is never moved between them"
 	switch {
@@ -84,8 +87,8 @@ func (f NodeFile) check(id seal.Identity) error {
 	return nil
 }
 
-// ReadNodeFile says whose data directory this is, also when a restore of it was interrupted. It refuses one of another region
-// or cluster; the node may be another.
+// ReadNodeFile reads the node.json of a data directory, even if a restore of the directory was interrupted. It returns
+// an error if the directory belongs to another region or cluster, but accepts any node name.
 func ReadNodeFile(dir string, id seal.Identity) (NodeFile, error) {
 	raw, err := os.ReadFile(filepath.Join(dir, nodeFile))
 	if errors.Is(err, os.ErrNotExist) {
@@ -108,10 +111,11 @@ func ReadNodeFile(dir string, id seal.Identity) (NodeFile, error) {
 	return record, nil
 }
 
-// SuspendNodeFile keeps every node from starting on a data directory, until Write begins its next life.
+// SuspendNodeFile renames node.json, so that no node can start with the data directory until NodeFile.Write stores a
+// new incarnation.
 func SuspendNodeFile(dir string) error {
 	err := os.Rename(filepath.Join(dir, nodeFile), filepath.Join(dir, restoringFile))
-	if err != nil && !errors.Is(err, os.ErrNotExist) { // suspended already, by a restore that was interrupted
+	if err != nil && !errors.Is(err, os.ErrNotExist) { // an interrupted restore may have renamed it already
 		return err
 	}
 	return syncDirectory(dir)
@@ -128,7 +132,7 @@ func createNodeFile(dir string, id seal.Identity) (NodeFile, error) {
 	return record, record.Write(dir)
 }
 
-// checkNewDirectory refuses a directory without node.json that is not new.
+// checkNewDirectory returns an error if a directory without node.json contains a log or an interrupted restore.
 func checkNewDirectory(dir string) error {
 	if _, err := os.Stat(filepath.Join(dir, restoringFile)); err == nil {
 		return errors.New("a restore of this directory was interrupted, and it may be the only copy of the region's data: " +
@@ -141,7 +145,7 @@ func checkNewDirectory(dir string) error {
 	return nil
 }
 
-// NewNodeFile begins another life of a data directory; Write makes it so.
+// NewNodeFile returns a NodeFile with a new random incarnation. Call Write to store it.
 func NewNodeFile(id seal.Identity) NodeFile {
 	return NodeFile{
 		Format:      nodeFileFormat,
@@ -153,7 +157,7 @@ func NewNodeFile(id seal.Identity) NodeFile {
 	}
 }
 
-// Write puts node.json into the data directory dir, durably, in place of another.
+// Write durably writes node.json to the data directory dir, replacing any existing file.
 func (f NodeFile) Write(dir string) error {
 	raw, err := json.MarshalIndent(f, "", "  ")
 	if err != nil {
@@ -168,7 +172,7 @@ func (f NodeFile) Write(dir string) error {
 	return nil
 }
 
-// writeDurably puts a whole file of mode 0600 in place, or leaves what was there; once it returns, the file survives a
+// writeDurably atomically creates or replaces a file with mode 0600. After it returns successfully, the file survives a
 // power loss.
 func writeDurably(path string, content []byte) error {
 	temporary := path + ".tmp"

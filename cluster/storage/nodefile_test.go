@@ -67,7 +67,7 @@ func TestLoadNodeFile_rejectsInvalidDirectories(t *testing.T) {
 	}
 }
 
-// A crash while node.json is written leaves only the temporary file: the next start begins anew.
+// A crash while node.json is being written leaves only the temporary file, so the next start creates a new node.json.
 func TestLoadNodeFile_recoversFromInterruptedWrite(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, nodeFile+".tmp"), []byte(`{"for`), 0o600); err != nil {

@@ -8,11 +8,11 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// repairLog makes the log fit the newest snapshot; nil means that there is none.
+// repairLog makes the log consistent with the newest snapshot. newest is nil if there is no snapshot.
 //
-// An entry at the snapshot's index with another term was never committed, nor was anything after it, and the snapshot
-// covers all before it: the log is deleted. Left alone, raft installs the leader's snapshot again and again and never
-// catches up (hashicorp/raft issue 697).
+// If the entry at the snapshot's index has a different term, then neither it nor any later entry was committed. The
+// snapshot covers all earlier entries, so the whole log is deleted. Without this, raft would install the leader's
+// snapshot repeatedly and never catch up (hashicorp/raft issue 697).
 func repairLog(logs raft.LogStore, newest *raft.SnapshotMeta, logger *slog.Logger) error {
 	first, err := logs.FirstIndex()
 	if err != nil {
@@ -49,13 +49,16 @@ func repairLog(logs raft.LogStore, newest *raft.SnapshotMeta, logger *slog.Logge
 	return nil
 }
 
-// maxStaleTail is how many entries one write of raft's may leave behind: it stores at most this many together.
-var maxStaleTail = uint64(raft.DefaultConfig().MaxAppendEntries) //nolint:gosec // a small number
+// maxStaleTail is the maximum number of entries that one failed write can leave behind. It is raft's maximum batch
+// size.
+var maxStaleTail = uint64(raft.DefaultConfig().MaxAppendEntries)
 
-// truncateStaleTail deletes the end of a log that is of an older term than what is before it; covered is the last entry of the newest
-// snapshot, and coveredTerm its term. Terms never fall in a log: such entries are what a write left that had failed as far as
-// raft knew, and over whose beginning others were stored. None of them was committed. Left alone, the last of them would
-// speak for this log at the next election, and a leader could be elected who lacks what was acknowledged.
+// truncateStaleTail deletes entries at the end of the log whose term is lower than that of an earlier entry. covered
+// and coveredTerm are the last index and term of the newest snapshot.
+//
+// Terms never decrease in a valid log. Such entries come from a write that reached the disk although it returned an
+// error, after which raft overwrote only the first few of them. None of them was committed. If they were kept, the next
+// election would compare logs by the last stale entry, and could elect a leader that lacks acknowledged writes.
 func truncateStaleTail(logs raft.LogStore, covered, coveredTerm, last uint64, logger *slog.Logger) error {
 	from := covered + 1
 	if last > covered+maxStaleTail {

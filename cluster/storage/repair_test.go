@@ -10,9 +10,9 @@ import (
 func TestOpen_repairsLogToMatchSnapshot(t *testing.T) {
 	tests := map[string]struct {
 		entries  []*raft.Log
-		index    uint64 // of the snapshot, 0: none
+		index    uint64 // snapshot index, or 0 for no snapshot
 		term     uint64
-		wantLast uint64 // of the log after the repair; 0: empty
+		wantLast uint64 // last log index after the repair, or 0 for an empty log
 		wantErr  string
 	}{
 		"new":                            {nil, 0, 0, 0, ""},
@@ -60,7 +60,8 @@ func TestOpen_repairsLogToMatchSnapshot(t *testing.T) {
 	}
 }
 
-// What a failed write left behind newer entries would speak for this log at the next election.
+// Stale entries that a failed write left after newer ones must be removed, because elections compare logs by their last
+// entry.
 func TestOpen_truncatesLogTailWithLowerTerm(t *testing.T) {
 	log := func(terms ...uint64) (entries []*raft.Log) {
 		for i, term := range terms {
@@ -68,10 +69,10 @@ func TestOpen_truncatesLogTailWithLowerTerm(t *testing.T) {
 		}
 		return entries
 	}
-	long := append(newLogEntries(1, 200, 3), newLogEntries(201, 264, 2)...) // as much as one write leaves
+	long := append(newLogEntries(1, 200, 3), newLogEntries(201, 264, 2)...) // the longest tail that one write can leave
 	tests := map[string]struct {
 		entries  []*raft.Log
-		index    uint64 // of the snapshot, 0: none
+		index    uint64 // snapshot index, or 0 for no snapshot
 		term     uint64
 		wantLast uint64
 	}{
@@ -82,7 +83,7 @@ func TestOpen_truncatesLogTailWithLowerTerm(t *testing.T) {
 		"behind a snapshot":             {log(5, 7, 7, 5, 5), 2, 7, 3},
 		"all that is behind a snapshot": {log(5, 7, 5, 5), 2, 7, 2},
 		"in order":                      {log(1, 1, 2, 5, 5), 0, 0, 5},
-		"followed by a newer leader":    {log(5, 7, 5, 8), 0, 0, 4}, // what a majority may have: nothing is taken away
+		"followed by a newer leader":    {log(5, 7, 5, 8), 0, 0, 4}, // may be committed, so nothing is removed
 		"covered by the snapshot":       {log(5, 7, 5, 5), 9, 9, 4},
 	}
 	for name, test := range tests {
@@ -94,7 +95,7 @@ func TestOpen_truncatesLogTailWithLowerTerm(t *testing.T) {
 				takeSnapshot(t, s.Snapshots, test.index, test.term, []byte("state"))
 			}
 			closeStorage(t, s)
-			for range 2 { // the second start finds nothing to do
+			for range 2 { // the second start must not truncate again
 				s = bench.open(t)
 				if last, err := s.Logs.LastIndex(); last != test.wantLast || err != nil {
 					t.Errorf("the log ends at %d, %v, want %d", last, err, test.wantLast)

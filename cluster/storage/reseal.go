@@ -19,22 +19,24 @@ import (
 	"domicile/internal/seal"
 )
 
-// sealedWithKey is where the stable store names the key that all of the disk is sealed with, or has the value severalKeys.
+// sealedWithKey is the stable store key for the sealing marker. Its value is the ID of the key that all data on disk is
+// sealed with, or severalKeys if more than one key may be in use.
 const (
 	sealedWithKey = "SealedWith"
 	severalKeys   = "several"
 )
 
-// maxResealDelay is the longest wait before a failed attempt is repeated.
+// maxResealDelay is the maximum delay before a failed attempt to reseal is retried.
 const maxResealDelay = time.Minute
 
-// resealer keeps the log and the snapshots sealed with the active key of the node's key ring. Every step leaves a disk that opens.
+// resealer keeps the log and the snapshots sealed with the active key of the node's key ring. The data directory can be
+// opened after a crash at any step.
 //
-// The disk has a ring of its own, which follows the node's only after sealedWithKey is reset. Otherwise a crash could leave
-// that mark on a disk that already needs a second key.
+// The disk uses its own copy of the key ring, which is updated only after the marker in sealedWithKey has been reset.
+// Otherwise, a crash could leave a marker that names one key on a disk that already needs two.
 type resealer struct {
-	config    Config        // its Keyring is the disk's
-	nodeRing  *seal.Keyring // may be replaced at any time
+	config    Config        // config.Keyring is the disk's copy of the key ring
+	nodeRing  *seal.Keyring // the node's key ring, whose keys may change at any time
 	file      *logFile
 	log       *sealedLog
 	snapshots *sealedSnapshots
@@ -44,11 +46,11 @@ type resealer struct {
 	done    sync.WaitGroup
 }
 
-// isResealed reports whether the disk needs no key but the node's active one.
+// isResealed reports whether all data on disk is sealed with the node's active key.
 func (r *resealer) isResealed() bool { return r.soleKey.Load() == r.nodeRing.ActiveID() }
 
-// start reseals the disk if the key has changed since the last run, and then follows the node's ring until Close. While raft
-// runs, the mark is written through stable, which ends the node if that fails.
+// start reseals the disk if the active key has changed since the last run, and then watches the node's key ring until
+// Close is called. While raft is running, the marker is written through stable, which stops the node if a write fails.
 func (r *resealer) start(stable raft.StableStore) {
 	ctx, stop := context.WithCancel(context.Background())
 	r.stop = stop
@@ -58,7 +60,7 @@ func (r *resealer) start(stable raft.StableStore) {
 	r.done.Go(func() { r.watchKeyring(ctx, stable) })
 }
 
-// Close cancels a running attempt, and waits for it.
+// Close cancels any reseal in progress and waits for it to stop.
 func (r *resealer) Close() {
 	if r.stop != nil {
 		r.stop()
@@ -68,7 +70,7 @@ func (r *resealer) Close() {
 
 func (r *resealer) resealAtStartup(ctx context.Context) error {
 	active := r.config.Keyring.ActiveID()
-	marker, _ := r.file.Get([]byte(sealedWithKey)) // or it was never noted
+	marker, _ := r.file.Get([]byte(sealedWithKey)) // nil if the marker was never written
 	if string(marker) == active {
 		r.soleKey.Store(active)
 		return nil
@@ -80,7 +82,7 @@ func (r *resealer) resealAtStartup(ctx context.Context) error {
 	if marker != nil || last != 0 {
 		return r.reseal(ctx, r.file)
 	}
-	// A new directory has no log to rewrite. It has a snapshot if it was restored.
+	// A new directory has no log to rewrite, but it has a snapshot if it was restored.
 	if err := r.resealSnapshots(ctx); err != nil {
 		return err
 	}
@@ -94,7 +96,7 @@ func (r *resealer) watchKeyring(ctx context.Context, stable raft.StableStore) {
 			delay, logged = tick, ""
 			continue
 		}
-		// A full disk must not end the node, as a failed write of the mark would.
+		// Check for free space first, because a failed write of the marker would stop the node.
 		err := r.config.Settings.checkFreeSpace(r.config.Dir, 0)
 		if err == nil {
 			err = r.reseal(ctx, stable)
@@ -126,7 +128,7 @@ func (r *resealer) reseal(ctx context.Context, stable raft.StableStore) error {
 	if err := stable.Set([]byte(sealedWithKey), []byte(severalKeys)); err != nil {
 		return err
 	}
-	// Under this lock, no entry is on its way to the disk with the previous key.
+	// Holding the lock ensures that no entry is being written with the previous key.
 	r.log.mu.Lock()
 	r.config.Keyring.Replace(next)
 	r.log.mu.Unlock()
@@ -145,7 +147,7 @@ func (r *resealer) reseal(ctx context.Context, stable raft.StableStore) error {
 	return nil
 }
 
-// recordSoleKey records that the disk needs only one key.
+// recordSoleKey records that all data on disk is sealed with the given key.
 func (r *resealer) recordSoleKey(stable raft.StableStore, key string) error {
 	if err := stable.Set([]byte(sealedWithKey), []byte(key)); err != nil {
 		return err
@@ -165,7 +167,8 @@ func (r *resealer) resealLog(ctx context.Context) error {
 	return rewriteLog(ctx, r.file, r.config)
 }
 
-// resealSnapshots copies the newest snapshot if it has another key than the active one, and deletes those that do.
+// resealSnapshots deletes all snapshots that are not sealed with the active key. If the newest snapshot is one of them,
+// it is first copied under the active key.
 func (r *resealer) resealSnapshots(ctx context.Context) error {
 	if err := r.waitForPendingSnapshots(ctx); err != nil {
 		return err
@@ -194,8 +197,8 @@ func (r *resealer) resealSnapshots(ctx context.Context) error {
 	}
 }
 
-// waitForPendingSnapshots waits for the snapshots that are being written now, because they may have begun with the previous key.
-// A snapshot's directory is created before its key is chosen, so none is missed.
+// waitForPendingSnapshots waits for snapshots that are currently being written, because they may use the previous key.
+// None can be missed, because a snapshot's directory is created before its key is chosen.
 func (r *resealer) waitForPendingSnapshots(ctx context.Context) error {
 	entries, err := os.ReadDir(r.snapshots.dir)
 	for _, entry := range entries {
@@ -213,7 +216,7 @@ func (r *resealer) waitForPendingSnapshots(ctx context.Context) error {
 	return err
 }
 
-// keyID returns the id of a snapshot's key, and nothing for a damaged one.
+// keyID returns the ID of the key that a snapshot is sealed with, or "" if the snapshot is damaged.
 func (s *sealedSnapshots) keyID(id string) string {
 	_, file, err := s.openFile(id)
 	if err != nil {
@@ -226,7 +229,7 @@ func (s *sealedSnapshots) keyID(id string) string {
 	return seal.StreamKeyID(file)
 }
 
-// copy writes a snapshot again, with the active key.
+// copy writes a copy of a snapshot that is sealed with the active key.
 func (s *sealedSnapshots) copy(ctx context.Context, id string) error {
 	meta, plain, err := s.Open(id)
 	if err != nil {
@@ -235,8 +238,8 @@ func (s *sealedSnapshots) copy(ctx context.Context, id string) error {
 	defer plain.Close()
 	defer context.AfterFunc(ctx, func() { _ = plain.Close() })()
 	target := *s
-	target.tally = new(logTally)               // the copy covers no more of the log than the original
-	_, addresses := raft.NewInmemTransport("") // which writes them as they are, like the real one
+	target.tally = new(logTally)               // the copy must not count newer log entries as covered
+	_, addresses := raft.NewInmemTransport("") // encodes peer addresses unchanged, like the real transport
 	sink, err := target.Create(meta.Version, meta.Index, meta.Term, meta.Configuration, meta.ConfigurationIndex, addresses)
 	if err != nil {
 		return err
@@ -247,6 +250,6 @@ func (s *sealedSnapshots) copy(ctx context.Context, id string) error {
 	if err := sink.Close(); err != nil {
 		return err
 	}
-	_, err = os.Stat(filepath.Join(s.dir, sink.ID())) // raft deletes it as the oldest if the clock went back
+	_, err = os.Stat(filepath.Join(s.dir, sink.ID())) // if the clock went backward, raft may have pruned the copy as the oldest snapshot
 	return err
 }

@@ -44,7 +44,7 @@ func TestReseal_removesAllUsesOfOldKey(t *testing.T) {
 	assertNoPlaintext(t, bench.dir)
 }
 
-// newResealFixture returns a workbench whose storage follows its key ring quickly.
+// newResealFixture returns a fixture whose storage reseals within milliseconds of a key change.
 func newResealFixture(t *testing.T) *fixture {
 	bench := newFixture(t)
 	bench.reseal, bench.settings.tick = true, 2*time.Millisecond
@@ -60,7 +60,8 @@ func waitUntil(t *testing.T, what string, cond func() bool) {
 	}
 }
 
-// filesSealedWith lists the files that have the header of a message or a stream under a key, in free pages too.
+// filesSealedWith returns the files in dir that contain the header of a message or stream sealed with key, including in
+// free pages.
 func filesSealedWith(t *testing.T, dir, key string) (paths []string) {
 	t.Helper()
 	id, _ := hex.DecodeString(key)
@@ -80,7 +81,7 @@ func filesSealedWith(t *testing.T, dir, key string) (paths []string) {
 	return paths
 }
 
-// assertLogsEqual compares a store with the in-memory one that got the same calls.
+// assertLogsEqual fails the test if got differs from want, an in-memory store that received the same calls.
 func assertLogsEqual(t *testing.T, got raft.LogStore, want *raft.InmemStore, last uint64) {
 	t.Helper()
 	for index := uint64(1); index <= last; index++ {
@@ -103,7 +104,7 @@ func TestReseal_handlesKeyRotationDuringWrites(t *testing.T) {
 	bench := newResealFixture(t)
 	s, model := bench.open(t), raft.NewInmemStore()
 	requireNoError(t, s.Stable.Set([]byte("LastVoteCand"), []byte("eu-2")))
-	closeStorage(t, s) // the vote is now a key that the process never writes
+	closeStorage(t, s) // reopen, so that the vote is a key that the open store has never written
 	s, old := bench.open(t), bench.ring.ActiveID()
 	last := uint64(2 * copyEntries)
 	requireNoError(t, s.Logs.StoreLogs(newLogEntries(1, last, 1)), model.StoreLogs(newLogEntries(1, last, 1)))
@@ -157,7 +158,7 @@ func TestReseal_handlesKeyRotationDuringWrites(t *testing.T) {
 	}
 }
 
-// Each kind of write is made after the copy has passed its place, and before the files are swapped.
+// Each write happens after the affected entries have been copied, but before the files are swapped.
 func TestLogCopy_replaysConcurrentWrites(t *testing.T) {
 	type store interface {
 		raft.LogStore
@@ -175,7 +176,7 @@ func TestLogCopy_replaysConcurrentWrites(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s, model := newFixture(t).open(t), raft.NewInmemStore()
 			defer closeStorage(t, s)
-			disk := s.Stable.(store) // below the cache
+			disk := s.Stable.(store) // bypass the cache
 			requireNoError(t, disk.StoreLogs(newLogEntries(1, 20, 1)), model.StoreLogs(newLogEntries(1, 20, 1)))
 			c, err := beginLogCopy(s.bolt, s.resealer.config)
 			requireNoError(t, err)
@@ -212,7 +213,7 @@ func TestReseal_waitsForSnapshotStartedWithOldKey(t *testing.T) {
 	}
 }
 
-// The node stops while its disk needs two keys, and starts with the first one active again.
+// The node stops while its disk needs two keys, and restarts with the first key active again.
 func TestReseal_requiresFreeSpaceAndResumesAfterRestart(t *testing.T) {
 	bench := newResealFixture(t)
 	var free atomic.Uint64

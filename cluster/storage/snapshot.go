@@ -20,15 +20,15 @@ import (
 const (
 	snapshotDirectory = "snapshots"
 	stateFile         = "state.bin"
-	temporarySuffix   = ".tmp" // of a snapshot that is being written, or whose writing was interrupted
+	temporarySuffix   = ".tmp" // marks a snapshot that is still being written or was interrupted
 )
 
-// sealedSnapshots is a raft.FileSnapshotStore whose files are sealed: a label line, then a sealed stream with the line as
-// AAD. Outside of the disk everything is in clear, sizes included: raft sends what Open returns to a follower over the
-// peer link, and the follower's own store seals it again.
+// sealedSnapshots wraps a raft.FileSnapshotStore and encrypts its files. Each file is a label line followed by a sealed
+// stream, with the label line as additional authenticated data (AAD). Callers see only plaintext data and sizes: raft
+// sends the output of Open to a follower over the encrypted peer link, and the follower's store seals it again.
 type sealedSnapshots struct {
 	inner   *raft.FileSnapshotStore
-	dir     string // of the snapshots
+	dir     string // snapshot directory
 	id      seal.Identity
 	box     *seal.Box
 	tally   *logTally
@@ -38,7 +38,7 @@ type sealedSnapshots struct {
 	syncDirectory func(dir string) error // replaced by tests
 }
 
-// openSnapshots opens the store under the data directory and removes what interrupted writing left.
+// openSnapshots opens the snapshot store in the data directory and removes unfinished snapshots.
 func openSnapshots(config Config, tally *logTally, metrics *metrics) (*sealedSnapshots, error) {
 	dir, id, logger := filepath.Join(config.Dir, snapshotDirectory), config.Identity, config.Logger
 	leftovers, err := filepath.Glob(filepath.Join(dir, "*"+temporarySuffix))
@@ -73,7 +73,8 @@ func snapshotBox(keyring *seal.Keyring, id seal.Identity) *seal.Box {
 	return keyring.Box("raft-snapshot", id.Region, id.Cluster)
 }
 
-// labelLine is the label of a snapshot; it depends on nothing else, so its length is known without reading the file.
+// labelLine returns the first line of a snapshot file. For a given store it depends only on index and term, so its
+// length is known without reading the file.
 func (s *sealedSnapshots) labelLine(index, term uint64) []byte {
 	return label{Region: s.id.Region, Cluster: s.id.Cluster, Index: index, Term: term}.encode(labelSnapshot)
 }
@@ -107,13 +108,13 @@ func (s *sealedSnapshots) List() ([]*raft.SnapshotMeta, error) {
 		return nil, fmt.Errorf("list snapshots: %w", err)
 	}
 	for _, meta := range metas {
-		// A file that is too short for a snapshot lists as empty; Open says what is wrong with it.
+		// A file that is too short to be a snapshot is listed with size 0. Open reports the error.
 		meta.Size, _ = plainSize(meta.Size - int64(len(s.labelLine(meta.Index, meta.Term))))
 	}
 	return metas, nil
 }
 
-// Open implements raft.SnapshotStore. The reader ends with io.EOF only if the snapshot is whole and authentic.
+// Open implements raft.SnapshotStore. The reader returns io.EOF only if the snapshot is complete and authentic.
 func (s *sealedSnapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	meta, file, err := s.openFile(id)
 	if err != nil {
@@ -131,7 +132,8 @@ func (s *sealedSnapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, er
 	}{plain, file}, nil
 }
 
-// openFile opens a snapshot as it lies on disk. raft's own store would read all of it before, for a checksum: the seal says more.
+// openFile opens the encrypted file of a snapshot. It bypasses raft's store, which would first read the whole file to
+// verify a checksum that authenticated encryption makes redundant.
 func (s *sealedSnapshots) openFile(id string) (*raft.SnapshotMeta, *os.File, error) {
 	metas, err := s.inner.List()
 	if err != nil {
@@ -165,8 +167,9 @@ func (s *sealedSnapshots) unseal(meta *raft.SnapshotMeta, file io.Reader) (plain
 	return plain, size, err
 }
 
-// readNewest restores the newest snapshot, reads it to its end, where alone it is known to be whole, and returns its meta, or nil if there
-// is none. raft would quietly fall back to an older one, and then miss the log entries between the two.
+// readNewest passes the newest snapshot to restore and returns its metadata, or nil if there is no snapshot. It reads
+// the snapshot to the end to verify that it is complete. Without this check, raft would silently fall back to an older
+// snapshot and miss the log entries between the two.
 func (s *sealedSnapshots) readNewest(restore func(io.Reader) error) (*raft.SnapshotMeta, error) {
 	metas, err := s.List()
 	if err != nil {
@@ -192,15 +195,15 @@ func (s *sealedSnapshots) readNewest(restore func(io.Reader) error) (*raft.Snaps
 	if err := errors.Join(err, plain.Close()); err != nil {
 		return nil, fmt.Errorf("the newest snapshot cannot be used: open snapshot %s: %w: %s", newest, err, advice)
 	}
-	if restoreErr != nil { // though it is whole
+	if restoreErr != nil { // the file is intact, but its content was rejected
 		return nil, fmt.Errorf("the newest snapshot %s cannot be restored: %w", newest, restoreErr)
 	}
 	s.metrics.snapshotBytes.Set(float64(meta.Size))
 	return meta, nil
 }
 
-// newestName returns the name of the newest snapshot directory, readable or not, "" if there is none. raft names them
-// {term}-{index}-{milliseconds} and orders them by these numbers.
+// newestName returns the name of the newest snapshot directory, even if it is unreadable, or "" if there is none. raft
+// names the directories {term}-{index}-{milliseconds} and sorts them by these numbers.
 func (s *sealedSnapshots) newestName() (string, error) {
 	entries, err := os.ReadDir(s.dir)
 	if err != nil {
@@ -221,26 +224,26 @@ func (s *sealedSnapshots) newestName() (string, error) {
 	return newest, nil
 }
 
-// sealedSink seals one snapshot on its way to disk.
+// sealedSink is a raft.SnapshotSink that encrypts a snapshot as it is written.
 type sealedSink struct {
 	store  *sealedSnapshots
 	inner  raft.SnapshotSink
 	stream io.WriteCloser
 	start  time.Time
-	mark   int64 // of the log's tally, when the snapshot began
+	mark   int64 // logTally count when the snapshot started
 
-	file          *os.File // that inner writes
+	file          *os.File // the file that inner writes, opened for fsync
 	plain, sealed int64
 	closed        bool
-	err           error // what Close answered
+	err           error // result of Close
 }
 
 type writerFunc func([]byte) (int, error)
 
 func (f writerFunc) Write(p []byte) (int, error) { return f(p) }
 
-// snapshotSyncBytes is how much of a snapshot goes to the disk at a time. The log's own flushes would wait for all of it otherwise, and with them
-// every write.
+// snapshotSyncBytes is the number of bytes written to a snapshot between fsyncs. With a single fsync at the end, the
+// log's fsyncs, and therefore all writes, would have to wait for the whole snapshot.
 const snapshotSyncBytes = 4 << 20
 
 func (k *sealedSink) writeSealed(p []byte) (int, error) {
@@ -262,7 +265,8 @@ func (k *sealedSink) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// Close implements raft.SnapshotSink: the snapshot is complete and durable, or gone. Like Cancel it may be called again.
+// Close implements raft.SnapshotSink. Afterward, the snapshot is either complete and durable, or discarded. Like
+// Cancel, Close may be called more than once.
 func (k *sealedSink) Close() error {
 	if !k.closed {
 		k.closed = true
@@ -280,7 +284,8 @@ func (k *sealedSink) finish() error {
 		err := fmt.Errorf("%d bytes were sealed into %d, which should hold %d", k.plain, k.sealed, size)
 		return fmt.Errorf("close snapshot: %w", errors.Join(err, k.inner.Cancel()))
 	}
-	// raft syncs the two files and the parent directory, but not the directory that holds their names (raft issue 744).
+	// raft syncs the snapshot's two files and the parent directory, but not the snapshot's own directory (raft issue
+	// 744).
 	if err := k.store.syncDirectory(filepath.Dir(k.file.Name())); err != nil {
 		return fmt.Errorf("close snapshot: %w", errors.Join(err, k.inner.Cancel()))
 	}
@@ -305,15 +310,16 @@ func (k *sealedSink) Cancel() error {
 	return errors.Join(k.file.Close(), k.inner.Cancel())
 }
 
-// Sizes of a sealed stream, as seal's NewWriter lays it out. Whenever a snapshot is written, plainSize is held against what
-// really went in and came out.
+// These sizes describe the stream format written by seal.Box.NewWriter. Each time a snapshot is written, the result of
+// plainSize is checked against the actual sizes.
 const (
 	sealedChunk  = 64 << 10
 	sealedTag    = 16
-	sealedHeader = int64(seal.Overhead - 12 - sealedTag) // a message is a header, a nonce and a tag
+	sealedHeader = int64(seal.Overhead - 12 - sealedTag) // seal.Overhead consists of a header, a 12-byte nonce and a tag
 )
 
-// plainSize returns how many bytes a sealed stream of the given length holds. A length that none has gives 0 and false.
+// plainSize returns the plaintext size of a sealed stream of the given length. It returns 0 and false if no valid
+// stream has that length.
 func plainSize(sealed int64) (size int64, ok bool) {
 	body := sealed - sealedHeader
 	if body < sealedTag {
@@ -322,7 +328,7 @@ func plainSize(sealed int64) (size int64, ok bool) {
 	chunks := (body + sealedChunk + sealedTag - 1) / (sealedChunk + sealedTag)
 	size = body - chunks*sealedTag
 	if size <= (chunks-1)*sealedChunk && chunks > 1 {
-		return 0, false // a last chunk without content
+		return 0, false // the last chunk would be empty
 	}
 	return size, true
 }

@@ -13,12 +13,12 @@ import (
 	"domicile/internal/seal"
 )
 
-// concatFSM is a state machine whose state is everything it was given, in order.
+// concatFSM is a state machine whose state is the concatenation of all applied entries.
 type concatFSM struct {
 	mu       sync.Mutex
 	state    []byte
 	restores int
-	applied  int // since the last restore
+	applied  int // entries applied since the last restore
 }
 
 func (j *concatFSM) Apply(log *raft.Log) any {
@@ -52,7 +52,8 @@ func (j *concatFSM) content() []byte {
 	return slices.Clone(j.state)
 }
 
-// restoresWithoutProgress returns how many snapshots were restored, or 0 if an entry was applied after the last.
+// restoresWithoutProgress returns the number of restored snapshots, or 0 if an entry has been applied since the last
+// restore.
 func (j *concatFSM) restoresWithoutProgress() int {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -74,12 +75,12 @@ func (s concatSnapshot) Persist(sink raft.SnapshotSink) error {
 	if _, err := sink.Write(s); err != nil {
 		return err
 	}
-	return sink.Close() // and raft closes again
+	return sink.Close() // raft calls Close a second time
 }
 
 func (concatSnapshot) Release() {}
 
-// testRaftNode is one real raft node over storage and loopback.
+// testRaftNode is a real raft node that uses a Storage and listens on the loopback interface.
 type testRaftNode struct {
 	*raft.Raft
 	machine *concatFSM
@@ -126,7 +127,7 @@ func (b *testRaftNode) stop(t *testing.T) {
 	closeStorage(t, b.storage)
 }
 
-// startLeader starts a cluster of one that has a snapshot of most of its entries and no log before that.
+// startLeader starts a single-node cluster in which most entries have been compacted into a snapshot.
 func startLeader(t *testing.T, bench *fixture) *testRaftNode {
 	t.Helper()
 	leader := startRaft(t, bench, "a", 0)
@@ -170,7 +171,7 @@ func waitForEqualStates(t *testing.T, a, b *testRaftNode) {
 func TestFollower_installsSnapshot(t *testing.T) {
 	leaderBench, followerBench := newFixture(t), newFixture(t)
 	leader := startLeader(t, leaderBench)
-	follower := startRaft(t, followerBench, "b", 10240) // with a key ring of its own: only its disk depends on it
+	follower := startRaft(t, followerBench, "b", 10240) // its key ring differs, which only affects its own disk
 	leader.join(t, follower)
 	waitForEqualStates(t, leader, follower)
 	if got := follower.machine.restoreCount(); got != 1 {
@@ -190,7 +191,7 @@ func TestFollower_installsSnapshot(t *testing.T) {
 	assertNoPlaintext(t, leaderBench.dir)
 	assertNoPlaintext(t, followerBench.dir)
 
-	// It starts again from what it installed.
+	// The follower restarts from the installed snapshot.
 	follower.stop(t)
 	follower = startRaft(t, followerBench, "b", 10240)
 	leader.join(t, follower)
@@ -209,12 +210,13 @@ func readNewestSnapshot(t *testing.T, s *Storage) (*raft.SnapshotMeta, []byte) {
 	return readSnapshot(t, s.Snapshots, metas[0].ID)
 }
 
-// A follower with an uncommitted tail that contradicts the leader's snapshot installs it for ever; a restart cures it.
+// A follower whose uncommitted log tail conflicts with the leader's snapshot installs that snapshot in an endless loop.
+// The repair at startup ends the loop.
 func TestRepair_endsSnapshotInstallLoop(t *testing.T) {
 	leader := startLeader(t, newFixture(t))
 	bench := newFixture(t)
 	s := bench.open(t)
-	storeEntries(t, s.Logs, newLogEntries(1, 100, 1)) // the leader's are of term 2 or later
+	storeEntries(t, s.Logs, newLogEntries(1, 100, 1)) // the leader's entries have term 2 or later
 	if err := s.Stable.SetUint64([]byte("CurrentTerm"), 1); err != nil {
 		t.Fatal(err)
 	}
@@ -228,13 +230,14 @@ func TestRepair_endsSnapshotInstallLoop(t *testing.T) {
 	follower = startRaft(t, bench, "b", 10240)
 	leader.join(t, follower)
 	waitForEqualStates(t, leader, follower)
-	// Its own at start, and one more if the leader's next message was still the snapshot.
+	// The follower restores its own snapshot at startup, and one more if the leader's next message is still the
+	// snapshot.
 	if got := follower.machine.restoreCount(); got > 2 {
 		t.Errorf("%d restores after the repair", got)
 	}
 }
 
-// The leader's user restore streams a backup through the same sink, and counts its bytes.
+// raft's Restore streams a backup through the snapshot sink and checks its size.
 func TestBackup_restoresThroughRaft(t *testing.T) {
 	ring := seal.GenerateKeyring()
 	bench := newFixture(t)
@@ -261,7 +264,7 @@ func TestBackup_restoresThroughRaft(t *testing.T) {
 	if !bytes.Equal(leader.machine.content(), want.Bytes()) {
 		t.Error("another state came back")
 	}
-	// The log now has a hole where the restored snapshot is; the node starts again.
+	// The log now has a gap at the index of the restored snapshot. The node must still be able to restart.
 	leader.applyEntries(t, 2)
 	state := leader.machine.content()
 	leader.stop(t)

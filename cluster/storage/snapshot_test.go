@@ -52,7 +52,7 @@ func TestSnapshot_roundTrip(t *testing.T) {
 	}
 }
 
-// plainSize is held against what seal really writes, and refuses every length between.
+// plainSize must match the streams that package seal writes, and must reject all lengths that no stream can have.
 func TestPlainSize(t *testing.T) {
 	box := seal.GenerateKeyring().Box("test")
 	known := map[int64]int64{}
@@ -100,7 +100,7 @@ func TestSnapshotSink_cancelAndCloseAreIdempotent(t *testing.T) {
 		return sink
 	}
 	canceled := create()
-	for range 2 { // raft cancels again after Persist did
+	for range 2 { // raft calls Cancel again after Persist has called it
 		if err := canceled.Cancel(); err != nil {
 			t.Error(err)
 		}
@@ -112,7 +112,7 @@ func TestSnapshotSink_cancelAndCloseAreIdempotent(t *testing.T) {
 		t.Errorf("after Cancel: %+v, %v", metas, err)
 	}
 	closed := create()
-	for range 2 { // raft closes again after Persist did
+	for range 2 { // raft calls Close again after Persist has called it
 		if err := closed.Close(); err != nil {
 			t.Error(err)
 		}
@@ -133,7 +133,7 @@ func TestOpen_removesUnfinishedSnapshots(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := sink.Write(make([]byte, 200_000)); err != nil { // and then the node dies
+	if _, err := sink.Write(make([]byte, 200_000)); err != nil { // never closed, to simulate a crash
 		t.Fatal(err)
 	}
 	closeStorage(t, s)
@@ -151,7 +151,8 @@ func TestOpen_removesUnfinishedSnapshots(t *testing.T) {
 	}
 }
 
-// tamperWithSnapshot changes a snapshot's state file and makes raft's own checksum agree, as somebody with the disk in hand could.
+// tamperWithSnapshot modifies a snapshot's state file and updates raft's checksum to match, as anyone with access to
+// the disk could.
 func tamperWithSnapshot(t *testing.T, dir, id string, change func(state []byte) []byte) {
 	t.Helper()
 	statePath, metaPath := filepath.Join(dir, snapshotDirectory, id, "state.bin"), filepath.Join(dir, snapshotDirectory, id, "meta.json")
@@ -293,7 +294,7 @@ func TestOpen_rejectsSnapshotWithInvalidMetadata(t *testing.T) {
 	}
 }
 
-// Index 9 is older than 10 although its name sorts behind.
+// Snapshot 9 is older than snapshot 10, although its name sorts later as a string.
 func TestOpen_sortsSnapshotsNumerically(t *testing.T) {
 	bench := newFixture(t)
 	s := bench.open(t)
@@ -328,12 +329,13 @@ func TestSnapshot_isDiscardedAfterWriteError(t *testing.T) {
 	}
 }
 
-// failingSink is a full disk.
+// failingSink is a snapshot sink whose writes fail, as on a full disk.
 type failingSink struct{ raft.SnapshotSink }
 
 func (failingSink) Write([]byte) (int, error) { return 0, io.ErrShortWrite }
 
-// A file system may lose the names in a directory that was not synced, and the log is compacted once the snapshot exists.
+// A file system may lose the entries of a directory that was not synced. That would lose data, because the log is
+// compacted once the snapshot exists.
 func TestSnapshot_isDiscardedIfItsDirectoryCannotBeSynced(t *testing.T) {
 	s := newFixture(t).open(t)
 	defer closeStorage(t, s)

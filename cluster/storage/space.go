@@ -14,11 +14,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// ErrLowSpace says that the disk is nearly full. Writes stop while there is still room, so that the log itself never
-// meets a full disk, which bbolt does not survive well.
+// ErrLowSpace means that the disk is nearly full. Writes are rejected while some space is left, because bbolt does not
+// handle a full disk well.
 var ErrLowSpace = errors.New("storage_low")
 
-// spaceMonitor measures the disk periodically, so that no request has to wait for it.
+// spaceMonitor measures free disk space in the background, so that requests do not have to wait for it.
 type spaceMonitor struct {
 	settings Settings
 	dir      string
@@ -26,30 +26,30 @@ type spaceMonitor struct {
 	metrics  *metrics
 	logger   *slog.Logger
 
-	low  atomic.Pointer[lowSpace] // nil: enough room
+	low  atomic.Pointer[lowSpace] // nil if there is enough free space
 	stop context.CancelFunc
 	done sync.WaitGroup
 }
 
 type lowSpace struct{ free, limit uint64 }
 
-// startSpaceMonitor measures once, then in the background until Close.
+// startSpaceMonitor measures the disk once, and then periodically in the background until Close is called.
 func startSpaceMonitor(config Config, bolt *logFile, metrics *metrics) *spaceMonitor {
 	ctx, stop := context.WithCancel(context.Background())
 	s := &spaceMonitor{settings: config.Settings, dir: config.Dir, bolt: bolt, metrics: metrics, logger: config.Logger, stop: stop}
 	s.measure()
 	s.done.Go(func() { s.run(ctx) })
-	s.done.Go(func() { bolt.RunMetrics(ctx, s.settings.SpaceCheckInterval) }) // the free list's gauges, see telemetry.RaftSink
+	s.done.Go(func() { bolt.RunMetrics(ctx, s.settings.SpaceCheckInterval) }) // exports the freelist gauges; see telemetry.RaftSink
 	return s
 }
 
-// Close ends the goroutines.
+// Close stops the monitor and waits for its goroutines to exit.
 func (s *spaceMonitor) Close() {
 	s.stop()
 	s.done.Wait()
 }
 
-// Healthy returns ErrLowSpace while too little of the disk is free.
+// Healthy returns ErrLowSpace if the disk is nearly full.
 func (s *spaceMonitor) Healthy() error {
 	low := s.low.Load()
 	if low == nil {
@@ -99,27 +99,27 @@ func (s *spaceMonitor) measure() {
 	}
 }
 
-// MinFreeBytes returns how many bytes of a disk must be free for writes to go on.
+// MinFreeBytes returns the free space that a disk of the given total size must have for the node to accept writes.
 func (s Settings) MinFreeBytes(total uint64) uint64 {
 	return min(s.minFree, total/100*s.minFreePercent)
 }
 
-// checkFreeSpace returns an error if writing size more bytes would make the disk nearly full. All nodes reseal their disks at the
-// same time, so that would stop the writes of the whole region.
+// checkFreeSpace returns an error if writing size more bytes would leave the disk nearly full. All nodes reseal their
+// disks at the same time, so running low on space would stop writes in the whole region.
 func (s Settings) checkFreeSpace(dir string, size int64) error {
 	free, total, err := s.DiskSpace(dir)
 	if need := s.MinFreeBytes(total) + uint64(max(size, 0)); err == nil && free < need {
 		return fmt.Errorf("it needs %d MiB free on the disk of %s: make room or enlarge the disk", need>>20+1, dir)
 	}
-	return nil // the survey reports a disk that cannot be measured
+	return nil // spaceMonitor logs measurement errors
 }
 
-// diskSpace returns the bytes that this process may still use on dir's disk, and the disk's size.
+// diskSpace returns the bytes available to this process on the disk that holds dir, and the total size of that disk.
 func diskSpace(dir string) (free, total uint64, err error) {
 	var stat unix.Statfs_t
 	if err := unix.Statfs(dir, &stat); err != nil {
 		return 0, 0, fmt.Errorf("statfs %s: %w", dir, err)
 	}
-	block := uint64(stat.Bsize) //nolint:gosec // a block size is positive
+	block := uint64(stat.Bsize) // Bsize is always positive
 	return stat.Bavail * block, stat.Blocks * block, nil
 }

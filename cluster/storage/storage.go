@@ -17,20 +17,21 @@ import (
 )
 
 const (
-	// cachedEntries is how many of the newest entries stay in memory in clear, so that replication reads neither disk nor
-	// cipher. An entry is at most about 128 KiB, so the cache stays under 16 MiB.
+	// cachedEntries is the number of recent entries cached in plaintext, so that replication does not have to read and
+	// decrypt them. An entry is at most about 128 KiB, so the cache stays under 16 MiB.
 	cachedEntries = 128
 
-	// CurrentTerm is where raft keeps its term in the stable store.
+	// CurrentTerm is the stable store key under which raft keeps its term.
 	CurrentTerm = "CurrentTerm"
 
-	// retainedSnapshots keeps one snapshot behind the newest, for a follower that is just being sent it.
+	// retainedSnapshots is the number of snapshots kept on disk. The previous snapshot is kept because it may still be
+	// in transfer to a follower.
 	retainedSnapshots = 2
 )
 
-// Storage is everything that a node keeps on disk for raft: the log and the vote in raft.db, and snapshots. Entries and
-// snapshots are sealed with the region's key ring, and bound to region and cluster; term and vote are not secret and stay
-// plain. A watchdog times every call, and a survey measures the room left on the disk.
+// Storage holds a node's persistent raft state: the log and the vote in raft.db, and the snapshots. Entries and
+// snapshots are sealed with the region's key ring and bound to the region and cluster. The term and vote are not secret
+// and are stored in plaintext. A watchdog times each call to raft.db, and a monitor tracks free disk space.
 type Storage struct {
 	Logs      raft.LogStore
 	Stable    raft.StableStore
@@ -45,33 +46,33 @@ type Storage struct {
 	metrics  *metrics
 }
 
-// Settings are the constants of storage that its tests change, and the faults that tests inject.
+// Settings holds the parameters that tests override, and the faults that they inject.
 type Settings struct {
-	slow        time.Duration // a call that runs longer is counted and logged
-	tick        time.Duration // how often the watchdog looks
-	lockTimeout time.Duration // how long to wait for another process that uses the directory
+	slow        time.Duration // calls that take longer are counted and logged
+	tick        time.Duration // how often the watchdog checks running calls
+	lockTimeout time.Duration // how long to wait for another process to release the directory
 
-	// raft.db is rewritten at start if it has more than compactFree free bytes and more than compactRatio times as many
-	// free as used ones: bbolt reuses free pages but never gives them back.
+	// raft.db is compacted at startup if its free pages exceed both compactFree bytes and compactRatio times the used
+	// bytes. bbolt reuses free pages, but never shrinks the file.
 	compactFree  int64
 	compactRatio int64
 
-	// Writes stop when less than minFree bytes and less than minFreePercent of the disk are free.
+	// Writes are rejected when free space is below both minFree bytes and minFreePercent of the disk.
 	minFree        uint64
 	minFreePercent uint64
 
-	SpaceCheckInterval time.Duration // how often the disk is measured
+	SpaceCheckInterval time.Duration // how often free space is measured
 	DiskSpace          func(dir string) (free, total uint64, err error)
-	Faults             Faults // nil: none
+	Faults             Faults // nil if no faults are injected
 }
 
-// Faults lets a test delay, hang or fail a call where a disk would, while the watchdog's clock is running. Call carries the
-// call out, or does not, and what it returns is the answer. op is OpStoreLogs or another of those names.
+// Faults lets a test delay, hang or fail a disk operation while the watchdog is timing it. Call may run the operation
+// or skip it, and its result is returned to the caller. op is one of the Op constants, such as OpStoreLogs.
 type Faults interface {
 	Call(op string, call func() error) error
 }
 
-// DefaultSettings are those of a real node.
+// DefaultSettings returns the settings used in production.
 func DefaultSettings() Settings {
 	return Settings{
 		slow:               2 * time.Second,
@@ -86,36 +87,40 @@ func DefaultSettings() Settings {
 	}
 }
 
-// Config says whose storage to open, and what happens when its disk hangs or fails. All fields but Reseal and Restore are required.
+// Config configures Open. All fields except Reseal and Restore are required.
 type Config struct {
 	Dir      string // the data directory
 	Keyring  *seal.Keyring
 	Identity seal.Identity
-	Reseal   bool // rewrite what is sealed with other keys than the active one, also after Keyring.Replace
+	Reseal   bool // reseal data under the active key, at startup and after Keyring.Replace
 
-	// Restore is given the newest snapshot, if there is one, while Open reads it. What it made is of use only if Open succeeds.
+	// Restore is called with the newest snapshot, if there is one, while Open reads it. The restored state must be
+	// discarded if Open fails.
 	Restore func(io.Reader) error
 
-	// OnStall is called once, from another goroutine, when one call has been running for longer than Stall: the disk hangs, and
-	// the node must disconnect from its peers and exit. The call itself continues. It never returns early, because a write that
-	// reaches the disk after its error was reported would corrupt the log.
+	// OnStall is called once, from another goroutine, when a disk operation has been running for longer than Stall. The
+	// node must then disconnect from its peers and exit. The operation itself is never abandoned, because a write that
+	// reaches the disk after an error was reported would corrupt the log.
 	OnStall func(op string, d time.Duration)
 	Stall   time.Duration
 
-	// OnFailure is called by the writer when a write to the log or of the vote has failed, and it is unknown how much of it is
-	// on the disk: the node must disconnect from its peers and exit. Until it returns, no other write begins and this one does
-	// not return. A write that was refused because the disk is full only returns an error.
+	// OnFailure is called on the writing goroutine when a write to the log or the stable store has failed, and it is
+	// unknown how much of it reached the disk. The node must then disconnect from its peers and exit. Until OnFailure
+	// returns, the failed write does not return and no other write starts. If a log write fails because the disk is
+	// full and raft can safely continue, the write only returns an error.
 	OnFailure func(op string, err error)
 
-	Logger   *slog.Logger // must not wait for the disk itself
-	Settings Settings     // DefaultSettings, tests apart
+	Logger   *slog.Logger // must not block on the disk
+	Settings Settings     // DefaultSettings(), except in tests
 }
 
-// Open opens a node's data directory, or makes it; the caller closes it. It removes what an interrupted run left, rewrites
-// raft.db if that is mostly empty, and repairs a log whose tail contradicts the newest snapshot or what is before it. It
-// refuses, with a message that says what to do, a directory that another process uses, a newest snapshot of another region
-// or cluster, one that is damaged or was sealed with a key that the ring lacks, and a log that does not reach back to the
-// newest snapshot.
+// Open opens a node's data directory, creating it if necessary. The caller must close the returned Storage. Open
+// removes leftover temporary files, compacts raft.db if it is mostly empty, and repairs a log whose tail conflicts with
+// the newest snapshot or with earlier entries.
+//
+// Open returns an error if another process is using the directory, or if there is a gap between the newest snapshot and
+// the log. It also fails if the newest snapshot is damaged, belongs to another region or cluster, or is sealed with a
+// key that is not in the key ring. These errors explain how to fix the problem.
 func Open(config Config) (*Storage, error) {
 	if err := os.MkdirAll(filepath.Join(config.Dir, snapshotDirectory), 0o700); err != nil {
 		return nil, fmt.Errorf("open storage: %w", err)
@@ -147,7 +152,8 @@ func Open(config Config) (*Storage, error) {
 	return s, nil
 }
 
-// open opens the files, makes them fit each other, and refuses what is not ours.
+// open opens the snapshots and the log, checks that the newest snapshot belongs to this cluster, and repairs the log to
+// match it.
 func (s *Storage) open(config Config) (*sealedSnapshots, error) {
 	snapshots, err := openSnapshots(config, s.tally, s.metrics)
 	if err != nil {
@@ -166,14 +172,14 @@ func (s *Storage) open(config Config) (*sealedSnapshots, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := syncDirectory(config.Dir); err != nil { // a vote must not vanish with the name of its file
+	if err := syncDirectory(config.Dir); err != nil { // a stored vote would be lost if raft.db's directory entry were not durable
 		return nil, err
 	}
 	return snapshots, repairLog(s.bolt, newest, config.Logger)
 }
 
-// Close, to be called once, ends the watchdog and closes the files. It waits for calls that are under way, so it hangs if
-// the disk does.
+// Close stops the background goroutines and closes the files. It must be called only once. It waits for calls in
+// progress, so it blocks if the disk hangs.
 func (s *Storage) Close() error {
 	s.resealer.Close()
 	s.watchdog.Close()
@@ -184,7 +190,7 @@ func (s *Storage) Close() error {
 	return nil
 }
 
-// closeFiles lets go of the directory's lock last.
+// closeFiles closes raft.db and then releases the directory lock.
 func (s *Storage) closeFiles() error {
 	var err error
 	if s.bolt != nil {
@@ -193,8 +199,8 @@ func (s *Storage) closeFiles() error {
 	return errors.Join(err, s.lock.Close())
 }
 
-// Healthy returns nil, or why this node should take no writes: ErrStalled while a call is slow, ErrLowSpace while the disk is
-// nearly full. It only looks at what was measured last, and never waits.
+// Healthy returns an error if this node should not accept writes: ErrStalled while a disk operation is slow, or
+// ErrLowSpace while the disk is nearly full. It uses the latest measurements and never blocks.
 func (s *Storage) Healthy() error {
 	if err := s.watchdog.Healthy(); err != nil {
 		return err
@@ -202,14 +208,15 @@ func (s *Storage) Healthy() error {
 	return s.space.Healthy()
 }
 
-// IsResealed reports whether the log and the snapshots need no key but the ring's active one. It never waits.
+// IsResealed reports whether the log and the snapshots are sealed entirely with the active key. It never blocks.
 func (s *Storage) IsResealed() bool { return s.resealer.isResealed() }
 
-// IsLowOnSpace reports whether the disk is nearly full, also while it is stalled. It never waits.
+// IsLowOnSpace reports whether the disk is nearly full. Unlike Healthy, it reports this even while the disk is stalled.
+// It never blocks.
 func (s *Storage) IsLowOnSpace() bool { return s.space.Healthy() != nil }
 
-// NextIndexAndTerm returns a position after everything that was ever written here: the index after the last entry and the newest
-// snapshot, and a term in which nobody has voted. In an empty directory both are 1.
+// NextIndexAndTerm returns an index that is higher than those of the last log entry and the newest snapshot, and a term
+// that is higher than any term this node has seen. In an empty directory, both are 1.
 func (s *Storage) NextIndexAndTerm() (index, term uint64, err error) {
 	snapshots, err := s.Snapshots.List()
 	if err != nil {
@@ -229,9 +236,10 @@ func (s *Storage) NextIndexAndTerm() (index, term uint64, err error) {
 	return max(index, last) + 1, max(term, current) + 1, nil
 }
 
-// LogBytes returns the sealed bytes that were appended to the log since start or since the newest snapshot was begun,
-// whichever is later. Entries that a snapshot covers do not count, even while raft keeps them for slow followers.
+// LogBytes returns the number of encrypted bytes appended to the log since startup or since the start of the newest
+// snapshot, whichever is later. Entries covered by a snapshot are not counted, even if raft keeps them for slow
+// followers.
 func (s *Storage) LogBytes() int64 { return s.tally.sinceSnapshot() }
 
-// Collectors returns the metrics of this storage, for registration.
+// Collectors returns the Prometheus collectors for the caller to register.
 func (s *Storage) Collectors() []prometheus.Collector { return s.metrics.collectors() }

@@ -23,12 +23,12 @@ import (
 	"domicile/internal/seal"
 )
 
-// marker stands for a person's data: it must not be found in any file.
+// marker represents personal data. It must never appear in plaintext in any file.
 const marker = "maria.rossi@example.com"
 
 var testIdentity = seal.Identity{Region: "eu", Cluster: "6f1c2a9e-5b52-4c1e-9f0e-3a1d2c4b5a69", Node: "eu-1"}
 
-// fixture opens storage again and again in one directory, the way a node does over its life.
+// fixture opens a Storage repeatedly in the same directory, as a node does across restarts.
 type fixture struct {
 	dir      string
 	ring     *seal.Keyring
@@ -38,14 +38,14 @@ type fixture struct {
 	onStall  func(string, time.Duration)
 	restore  func(io.Reader) error
 	reseal   bool
-	failed   []string // calls that were told to OnFailure
+	failed   []string // operations that were reported to OnFailure
 	log      *logBuffer
 }
 
 func newFixture(t *testing.T) *fixture {
 	t.Helper()
 	settings := DefaultSettings()
-	settings.DiskSpace = func(string) (free, total uint64, err error) { return 1 << 40, 1 << 41, nil } // whatever this disk has
+	settings.DiskSpace = func(string) (free, total uint64, err error) { return 1 << 40, 1 << 41, nil } // independent of the real disk
 	return &fixture{
 		dir:      t.TempDir(),
 		ring:     seal.GenerateKeyring(),
@@ -66,14 +66,14 @@ func (b *fixture) tryOpen() (*Storage, error) {
 	})
 }
 
-// open opens storage that the test closes at its end, or earlier with close.
+// open opens the storage and fails the test on error. The caller should close it with closeStorage.
 func (b *fixture) open(t *testing.T) *Storage {
 	t.Helper()
 	s, err := b.tryOpen()
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = s.closeFiles() }) // for tests that fail before they close it
+	t.Cleanup(func() { _ = s.closeFiles() }) // in case the test fails before closing the storage
 	return s
 }
 
@@ -84,7 +84,7 @@ func closeStorage(t *testing.T, s *Storage) {
 	}
 }
 
-// logBuffer keeps what was logged.
+// logBuffer collects log output. It is safe for concurrent use.
 type logBuffer struct {
 	mu  sync.Mutex
 	buf bytes.Buffer
@@ -102,7 +102,7 @@ func (l *logBuffer) String() string {
 	return l.buf.String()
 }
 
-// newLogEntries makes log entries first..last of a term that carry the marker.
+// newLogEntries returns log entries with indexes first through last in the given term. Each entry contains marker.
 func newLogEntries(first, last, term uint64) []*raft.Log {
 	var logs []*raft.Log
 	for i := first; i <= last; i++ {
@@ -123,7 +123,7 @@ func storeEntries(t *testing.T, s raft.LogStore, logs []*raft.Log) {
 	}
 }
 
-// takeSnapshot writes a snapshot with the given content and returns its id.
+// takeSnapshot writes a snapshot with the given content and returns its ID.
 func takeSnapshot(t *testing.T, s raft.SnapshotStore, index, term uint64, content []byte) string {
 	t.Helper()
 	sink, err := s.Create(1, index, term, raft.Configuration{}, 1, nil)
@@ -151,7 +151,7 @@ func assertErrorContains(t *testing.T, err error, parts ...string) {
 	}
 }
 
-// pollUntil polls until ok, and fails after a generous deadline.
+// pollUntil polls ok until it returns true, and fails the test after 20 seconds.
 func pollUntil(t *testing.T, what string, ok func() bool) {
 	t.Helper()
 	deadline := time.Now().Add(20 * time.Second)
@@ -163,7 +163,7 @@ func pollUntil(t *testing.T, what string, ok func() bool) {
 	}
 }
 
-// metricValue reads a counter or a gauge.
+// metricValue returns the value of a counter or gauge.
 func metricValue(t *testing.T, metric prometheus.Metric) float64 {
 	t.Helper()
 	var read dto.Metric
@@ -173,7 +173,7 @@ func metricValue(t *testing.T, metric prometheus.Metric) float64 {
 	return read.GetCounter().GetValue() + read.GetGauge().GetValue()
 }
 
-// assertNoPlaintext fails if the marker is found in any file under dir.
+// assertNoPlaintext fails the test if any file under dir contains marker.
 func assertNoPlaintext(t *testing.T, dir string) {
 	t.Helper()
 	files := 0
@@ -264,7 +264,7 @@ func TestStorage_persistsAcrossRestarts(t *testing.T) {
 	}
 }
 
-// With the settings of a real node, on the real disk.
+// This test uses the production settings and measures the real disk.
 func TestStorage_worksWithDefaultSettings(t *testing.T) {
 	onStall := func(op string, d time.Duration) { t.Errorf("%s stalled for %s", op, d) }
 	s, err := Open(Config{
@@ -310,7 +310,7 @@ func TestOpen_failsIfDirectoryIsLocked(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer sink.Cancel() //nolint:errcheck // only to free it
+	defer sink.Cancel() // only for cleanup, so the error is ignored
 	second := *bench
 	second.settings.lockTimeout = 50 * time.Millisecond
 	_, err = second.tryOpen()
@@ -320,7 +320,7 @@ func TestOpen_failsIfDirectoryIsLocked(t *testing.T) {
 	}
 }
 
-// A tool may hold raft.db alone.
+// An external tool may lock raft.db without locking the data directory.
 func TestOpen_failsIfLogFileIsLocked(t *testing.T) {
 	bench := newFixture(t)
 	closeStorage(t, bench.open(t))
@@ -337,7 +337,7 @@ func TestOpen_failsIfLogFileIsLocked(t *testing.T) {
 	closeStorage(t, bench.open(t))
 }
 
-// The previous process may need a moment to end.
+// The previous process may take a moment to exit.
 func TestOpen_waitsForDirectoryLock(t *testing.T) {
 	bench := newFixture(t)
 	first := bench.open(t)
@@ -367,7 +367,7 @@ func TestLogBytes_countsBytesSinceSnapshot(t *testing.T) {
 	if got := s.LogBytes(); got != want {
 		t.Errorf("%d bytes, want %d", got, want)
 	}
-	// What is appended while a snapshot is written is not in it.
+	// Entries appended while a snapshot is being written are not covered by it.
 	sink, err := s.Snapshots.Create(1, 10, 1, raft.Configuration{}, 1, nil)
 	if err != nil {
 		t.Fatal(err)

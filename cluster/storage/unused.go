@@ -11,8 +11,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// IsUnused reports whether dir belongs to a stopped node of the cluster that has neither a snapshot nor a log entry. It only reads, and
-// reports false if it cannot tell.
+// IsUnused reports whether dir belongs to a stopped node of the given cluster and contains neither a snapshot nor a log
+// entry. It does not modify the directory, and returns false if it cannot tell.
 func IsUnused(dir string, id seal.Identity) bool {
 	if _, err := ReadNodeFile(dir, id); err != nil {
 		return false

@@ -9,10 +9,11 @@ import (
 	"time"
 )
 
-// ErrStalled says that a call to the disk has been running for too long: the node cannot write now.
+// ErrStalled means that a disk operation has been running for too long, so the node currently cannot write.
 var ErrStalled = errors.New("storage_stalled")
 
-// Names of the calls that the watchdog times, as OnStall, Faults, errors and metrics give them.
+// Names of the operations that the watchdog times. They are passed to OnStall and Faults, and appear in errors and
+// metrics.
 const (
 	OpStoreLogs   = "store_logs"
 	OpGetLog      = "get_log"
@@ -24,8 +25,8 @@ const (
 
 var ops = [...]string{OpStoreLogs, OpGetLog, OpDeleteRange, OpBounds, OpSet, OpGet}
 
-// watchdog tracks the disk calls in progress, and raises the alarm when one does not end. raft itself never notices: a leader
-// whose disk hangs continues to send heartbeats and stays leader.
+// watchdog tracks the disk calls in progress and reports a call that hangs. raft does not detect this: a leader whose
+// disk hangs keeps sending heartbeats and remains the leader.
 type watchdog struct {
 	slow    time.Duration
 	stall   time.Duration
@@ -34,13 +35,13 @@ type watchdog struct {
 	metrics *metrics
 	logger  *slog.Logger
 
-	slowest atomic.Pointer[slowCall] // the longest of the calls that are slow now, or nil
+	slowest atomic.Pointer[slowCall] // longest-running slow call, or nil if there is none
 	stop    chan struct{}
 	done    sync.WaitGroup
 
 	mu    sync.Mutex
 	next  uint64
-	calls map[uint64]*diskCall // running; guarded by mu
+	calls map[uint64]*diskCall // calls in progress; guarded by mu
 }
 
 type diskCall struct {
@@ -69,13 +70,13 @@ func startWatchdog(config Config, metrics *metrics) *watchdog {
 	return w
 }
 
-// Close ends the goroutine.
+// Close stops the watchdog and waits for its goroutine to exit.
 func (w *watchdog) Close() {
 	close(w.stop)
 	w.done.Wait()
 }
 
-// Healthy returns ErrStalled while a call is slow.
+// Healthy returns ErrStalled while a slow call is in progress.
 func (w *watchdog) Healthy() error {
 	call := w.slowest.Load()
 	if call == nil {
@@ -84,7 +85,7 @@ func (w *watchdog) Healthy() error {
 	return fmt.Errorf("%w: %s has been running for %s", ErrStalled, call.op, time.Since(call.start).Round(time.Millisecond))
 }
 
-// begin notes that a call starts; the answer is for end.
+// begin records the start of a call and returns an ID to pass to end.
 func (w *watchdog) begin(op string) uint64 {
 	call := &diskCall{op: op, start: time.Now()}
 	w.mu.Lock()
@@ -127,7 +128,8 @@ func (w *watchdog) run() {
 	}
 }
 
-// discountPause leaves a pause of the whole process out of how long the running calls took: the disk had no part in it.
+// discountPause subtracts a pause of the whole process from the elapsed time of the running calls, because the disk did
+// not cause it.
 func (w *watchdog) discountPause(pause time.Duration) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -136,7 +138,8 @@ func (w *watchdog) discountPause(pause time.Duration) {
 	}
 }
 
-// checkCalls warns of calls that became slow and returns the longest running one.
+// checkCalls logs a warning for each call that has become slow, and returns the name and elapsed time of the
+// longest-running call.
 func (w *watchdog) checkCalls(now time.Time) (op string, d time.Duration) {
 	w.mu.Lock()
 	var oldest *diskCall

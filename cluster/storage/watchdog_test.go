@@ -12,7 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// hangingDisk hangs the named call until released.
+// hangingDisk blocks the operation op until it receives from release.
 type hangingDisk struct {
 	op      string
 	release chan struct{}
@@ -30,7 +30,8 @@ func (h *hangingDisk) Call(op string, call func() error) error {
 	return call()
 }
 
-// newWatchdogFixture has a watchdog that counts in milliseconds.
+// newWatchdogFixture returns a fixture with watchdog timeouts of a few milliseconds, and a channel that receives the
+// stalled operations.
 func newWatchdogFixture(t *testing.T, disk Faults) (*fixture, chan string) {
 	t.Helper()
 	bench := newFixture(t)
@@ -82,7 +83,7 @@ func TestWatchdog_detectsHangingCalls(t *testing.T) {
 			default:
 			}
 			disk.release <- struct{}{}
-			assertErrorContains(t, <-done, disk.fail.Error()) // the cache does not wrap
+			assertErrorContains(t, <-done, disk.fail.Error()) // compare the text, because raft's cache does not wrap errors
 			pollUntil(t, "healthy storage", func() bool { return s.Healthy() == nil })
 			if got := metricValue(t, s.metrics.slowCalls.WithLabelValues(op)); got != 1 {
 				t.Errorf("%v slow calls counted", got)
@@ -121,7 +122,7 @@ func TestWatchdog_reportsStallOnlyOnce(t *testing.T) {
 	}
 }
 
-// A call that is slow, but ends before the limit, raises no alarm.
+// A slow call that finishes before the stall timeout does not trigger OnStall.
 func TestWatchdog_doesNotReportSlowCallAsStall(t *testing.T) {
 	disk := &hangingDisk{op: OpStoreLogs, release: make(chan struct{})}
 	bench, stalls := newWatchdogFixture(t, disk)
@@ -141,8 +142,7 @@ func TestWatchdog_doesNotReportSlowCallAsStall(t *testing.T) {
 	}
 }
 
-// What the fault answers reaches raft, and a failed write is not in the cache.
-// A node that was frozen for longer than a disk may hang goes on: its disk did not hang.
+// A process that was paused for longer than the stall timeout keeps running, because its disk did not hang.
 func TestWatchdog_ignoresProcessPause(t *testing.T) {
 	w := &watchdog{
 		slow: time.Second, stall: 10 * time.Second, calls: map[uint64]*diskCall{}, metrics: newMetrics(), logger: slog.New(slog.DiscardHandler),
@@ -197,9 +197,9 @@ func TestHealthy_reportsLowSpace(t *testing.T) {
 		free, total uint64
 		low         bool
 	}{
-		{2*gib - 1, 100 * gib, true}, // 2 GiB on a large disk
+		{2*gib - 1, 100 * gib, true}, // the threshold is 2 GiB on a large disk
 		{2 * gib, 100 * gib, false},
-		{gib / 10, gib, false}, // 10 % on a small one
+		{gib / 10, gib, false}, // and 10% on a small one
 		{gib / 11, gib, true},
 		{gib, gib, false},
 	}
@@ -220,7 +220,7 @@ func TestHealthy_reportsLowSpace(t *testing.T) {
 	}
 }
 
-// The real measure, with limits that no disk and every disk meets.
+// This test measures the real disk, first with a threshold that no disk meets, and then with one that every disk meets.
 func TestHealthy_measuresRealDisk(t *testing.T) {
 	bench := newFixture(t)
 	bench.settings.DiskSpace = diskSpace

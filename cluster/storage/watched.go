@@ -8,7 +8,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// watchedStore times every call to the log and to the vote, and ends the node when one that writes has failed.
+// watchedStore times every call to the log and the stable store, and stops the node if a write fails.
 type watchedStore struct {
 	logs      raft.LogStore
 	stable    raft.StableStore
@@ -16,10 +16,10 @@ type watchedStore struct {
 	faults    Faults
 	onFailure func(op string, err error)
 
-	// writing is full while the disk is written, and then while the node ends because of it. It is not a mutex, because a
-	// goroutine that waits for a mutex stops the fake clock of the simulation.
+	// writing is a semaphore that is held during a write, and during shutdown if the write fails. It is not a mutex,
+	// because a goroutine that is blocked on a mutex stops the fake clock in simulation tests.
 	writing     chan struct{}
-	afterDelete bool // the log's last change was a deletion; guarded by writing
+	afterDelete bool // the last change to the log was a deletion; guarded by writing
 }
 
 func newWatchedStore(logs raft.LogStore, stable raft.StableStore, watchdog *watchdog, config Config) *watchedStore {
@@ -29,7 +29,7 @@ func newWatchedStore(logs raft.LogStore, stable raft.StableStore, watchdog *watc
 	}
 }
 
-// runTimed runs one call under the watchdog.
+// runTimed runs a call while the watchdog times it.
 func (s *watchedStore) runTimed(op string, call func() error) error {
 	id := s.watchdog.begin(op)
 	defer s.watchdog.end(id)
@@ -39,10 +39,10 @@ func (s *watchedStore) runTimed(op string, call func() error) error {
 	return call()
 }
 
-// write runs a call that changes the disk. An error does not mean that nothing was changed: bbolt writes the page that commits
-// a transaction and then syncs it, and when only the sync fails, the change is there. raft takes every error for "not written",
-// and would store different entries at the same place. So raft never sees such an error: the node exits first, and nothing else
-// is written meanwhile.
+// write runs a call that modifies the disk. An error does not mean that the disk is unchanged: bbolt writes the page
+// that commits a transaction and then syncs it, so if only the sync fails, the transaction is still committed. raft
+// treats every error as "not written", and would store different entries at the same indexes. To keep raft from seeing
+// such an error, the node exits first, and no other write starts in the meantime.
 func (s *watchedStore) write(op string, call func() error) error {
 	s.writing <- struct{}{}
 	defer func() { <-s.writing }()
@@ -56,14 +56,16 @@ func (s *watchedStore) write(op string, call func() error) error {
 	return err
 }
 
-// isRecoverable reports whether raft may hear of an error and go on: the disk is full, and nothing was written. That does not hold
-// for terms and votes, over which raft panics, nor for entries in the place of deleted ones, which raft still counts then.
+// isRecoverable reports whether raft can safely continue after a write error. That is the case if the disk is full and
+// nothing was written, with two exceptions. raft panics if it cannot store a term or vote. And if it cannot store
+// entries that replace deleted ones, it still counts the deleted entries as part of its log.
 func (s *watchedStore) isRecoverable(op string, err error) bool {
 	return isDiskFull(err) && (op == OpDeleteRange || op == OpStoreLogs && !s.afterDelete)
 }
 
-// isDiskFull reports whether a write was refused for want of room. bbolt writes what is new before the page that makes it count,
-// so nothing counts then. A sync that fails for want of room proves nothing; its error names no file.
+// isDiskFull reports whether a write system call failed because the disk is full. bbolt writes data pages before the
+// page that commits them, so in that case nothing was committed. A failed sync gives no such guarantee, and does not
+// match because its error is not an fs.PathError.
 func isDiskFull(err error) bool {
 	pathErr, ok := errors.AsType[*fs.PathError](err)
 	return ok && pathErr.Op == "write" && (errors.Is(pathErr, syscall.ENOSPC) || errors.Is(pathErr, syscall.EDQUOT))

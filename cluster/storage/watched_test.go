@@ -9,7 +9,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// failingDisk fails calls by their names; what was to be written is there nevertheless, as after a sync that fails.
+// failingDisk maps operations to the errors that they return. The operation is still executed, as when only the sync
+// fails.
 type failingDisk map[string]error
 
 func (d failingDisk) Call(op string, call func() error) error {
@@ -19,7 +20,8 @@ func (d failingDisk) Call(op string, call func() error) error {
 	return d[op]
 }
 
-// raft takes an error for "not written", which nobody knows; so the node ends before raft hears of one.
+// raft treats an error as "not written", although the outcome is unknown. The node must therefore stop before raft sees
+// the error.
 func TestWriteFailure_stopsNode(t *testing.T) {
 	diskFull := &fs.PathError{Op: "write", Path: boltFile, Err: syscall.ENOSPC}
 	store := func(s *Storage) error { return s.Logs.StoreLogs(newLogEntries(4, 5, 1)) }

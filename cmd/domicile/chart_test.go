@@ -14,7 +14,7 @@ import (
 	"domicile/internal/release"
 )
 
-// Flux drops symbolic links when it fetches a chart.
+// The chart must contain copies of shared files, because Flux drops symbolic links when it fetches a chart.
 func TestChart_hasNoSymlinks(t *testing.T) {
 	err := fs.WalkDir(os.DirFS("../../deploy/chart"), ".", func(name string, entry fs.DirEntry, err error) error {
 		if err == nil && entry.Type()&fs.ModeSymlink != 0 {
@@ -47,7 +47,8 @@ type valuesSchema struct {
 	Items                *valuesSchema
 }
 
-// A key that the schema lacks could not be set, and one too many would be accepted and then stop the nodes.
+// A key that is missing from the schema could not be set. An extra key would pass validation and then prevent the nodes
+// from starting.
 func TestChart_schemaMatchesConfigKeys(t *testing.T) {
 	var values valuesSchema
 	if err := json.Unmarshal([]byte(readDeployFile(t, "chart/values.schema.json")), &values); err != nil {
@@ -61,7 +62,7 @@ func TestChart_schemaMatchesConfigKeys(t *testing.T) {
 		if section.Kind() == reflect.Slice {
 			section = section.Elem()
 		}
-		if section.PkgPath() != reflect.TypeFor[config.Config]().PkgPath() || path == "config.peer" { // The chart sets peer.
+		if section.PkgPath() != reflect.TypeFor[config.Config]().PkgPath() || path == "config.peer" { // The chart generates the peer section itself.
 			return
 		}
 		var keys []string

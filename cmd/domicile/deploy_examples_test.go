@@ -11,7 +11,7 @@ import (
 	"domicile/oidc/apps"
 )
 
-// lowercaseHeaders returns the identity headers as HTTP/2 spells them.
+// lowercaseHeaders returns the identity header names in lower case, as HTTP/2 requires.
 func lowercaseHeaders() []string {
 	names := apps.Headers()
 	for i, name := range names {
@@ -20,8 +20,8 @@ func lowercaseHeaders() []string {
 	return names
 }
 
-// Each identity header is taken from our answer and set over what a client sent; none is forgotten, and none with underscores
-// passes.
+// The example must overwrite every identity header from the client with the value from Domicile's response, and must
+// not forward headers that contain underscores.
 func TestDeployExamples_nginx(t *testing.T) {
 	text := regexp.MustCompile(`(?m)#.*$`).ReplaceAllString(readDeployFile(t, "examples/nginx.conf"), "")
 	if strings.Count(text, "{") != strings.Count(text, "}") {
@@ -32,7 +32,7 @@ func TestDeployExamples_nginx(t *testing.T) {
 			t.Errorf("%q is no directive", line)
 		}
 	}
-	variables := make(map[string]string) // from the header that it holds
+	variables := make(map[string]string) // nginx variable by header name
 	for _, match := range regexp.MustCompile(`auth_request_set\s+(\$\w+)\s+\$upstream_http_(\w+);`).FindAllStringSubmatch(text, -1) {
 		variables[strings.ReplaceAll(match[2], "_", "-")] = match[1]
 	}
@@ -52,7 +52,8 @@ func TestDeployExamples_nginx(t *testing.T) {
 	}
 }
 
-// The client's own headers are removed, in both spellings, before the check; all headers of the response are copied.
+// The example must remove client-supplied identity headers, spelled with hyphens or underscores, before the auth check,
+// and then copy all identity headers from the response.
 func TestDeployExamples_traefik(t *testing.T) {
 	type server struct {
 		URL string `yaml:"url"`
@@ -111,7 +112,8 @@ func TestDeployExamples_traefik(t *testing.T) {
 	}
 }
 
-// The client's own headers are removed before the check; all headers of the response are copied; an unavailable node is not a refusal.
+// The example must remove client-supplied identity headers before the auth check, copy all identity headers from the
+// response, and report an unavailable node as 503 rather than as denied access.
 func TestDeployExamples_envoy(t *testing.T) {
 	type patterns struct {
 		Patterns []struct {

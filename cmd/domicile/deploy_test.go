@@ -19,7 +19,7 @@ func readDeployFile(t *testing.T, name string) string {
 	return string(raw)
 }
 
-// checkCommandLine checks that the binary has a command with these flags.
+// checkCommandLine checks that line runs an existing domicile command with valid flags.
 func checkCommandLine(t *testing.T, line string) {
 	t.Helper()
 	args := strings.Fields(line)
@@ -37,7 +37,8 @@ func checkCommandLine(t *testing.T, line string) {
 	}
 }
 
-// The systemd unit starts commands that exist, as an unprivileged user, and lets a stop take as long as a drain may.
+// The systemd unit must run valid commands as an unprivileged user, and its stop timeout must leave enough time to
+// drain requests.
 func TestDeploy_systemdUnit(t *testing.T) {
 	settings := map[string]string{}
 	section := ""
@@ -67,7 +68,8 @@ func TestDeploy_systemdUnit(t *testing.T) {
 	}
 }
 
-// The compose file runs three nodes of each region, each with a volume of its own, on networks that do not meet.
+// The compose file must run three nodes per region, each with its own volume, and keep the regions on separate
+// networks.
 func TestDeploy_compose(t *testing.T) {
 	var compose struct {
 		Services map[string]struct {
@@ -107,7 +109,7 @@ func TestDeploy_compose(t *testing.T) {
 	}
 }
 
-// The container file starts a command that exists.
+// The Containerfile must run a valid command.
 func TestDeploy_containerfile(t *testing.T) {
 	var command []string
 	for _, line := range strings.Split(readDeployFile(t, "Containerfile"), "\n") {
@@ -124,7 +126,7 @@ func TestDeploy_containerfile(t *testing.T) {
 	checkCommandLine(t, strings.Join(command, " "))
 }
 
-// Keys that people put where the manual says enter neither a commit nor an image.
+// Keys stored in the directories that the manual suggests must not end up in a commit or a container image.
 func TestDeploy_keysAreIgnored(t *testing.T) {
 	for file, wanted := range map[string][]string{"../.gitignore": {"/deploy/etc/", "/pki/"}, "../.dockerignore": {"deploy/etc", "pki", ".git"}} {
 		lines := strings.Split(readDeployFile(t, file), "\n")

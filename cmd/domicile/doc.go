@@ -1,4 +1,4 @@
-// Command domicile is the whole product in one binary: a node of a hosting region (serve), two regions on a laptop (dev), a region's
-// certificates and keys (pki), and the commands of package cli. It never decides anything: commands parse their flags and call other
-// packages.
+// Command domicile is the single binary of the product. It runs a node of a region (serve), runs two regions on a
+// development machine (dev), manages a region's certificates and keys (pki), and includes the commands of package cli.
+// It contains no business logic: commands parse their flags and call other packages.
 package main

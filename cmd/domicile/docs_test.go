@@ -12,7 +12,7 @@ import (
 	"domicile/scim/simulate"
 )
 
-// readManual are the pages of the manual, by path.
+// readManual returns the contents of the manual's pages, keyed by path.
 func readManual(t *testing.T) map[string]string {
 	t.Helper()
 	docs := filepath.Join("..", "..", "docs")
@@ -35,7 +35,8 @@ func readManual(t *testing.T) map[string]string {
 	return pages
 }
 
-// Every link of the guides leads to a page, and to a heading of it; every page about an identity provider is in the index.
+// Every link in the manual must point to an existing page and heading, and the index must list every identity provider
+// page.
 func TestDocs_links(t *testing.T) {
 	link := regexp.MustCompile(`\]\(([^)#\s]*)(?:#([^)]*))?\)`)
 	pages := readManual(t)
@@ -64,7 +65,7 @@ func TestDocs_links(t *testing.T) {
 	}
 }
 
-// headingAnchors are the headings of a page as links spell them.
+// headingAnchors returns the link anchors of the headings in a Markdown page.
 func headingAnchors(page string) []string {
 	dropped := regexp.MustCompile(`[^a-z0-9 _-]`)
 	var all []string
@@ -76,7 +77,7 @@ func headingAnchors(page string) []string {
 	return all
 }
 
-// Every command line of the guides is one that the binary knows.
+// Every command line in the manual must use an existing command and valid flags.
 func TestDocs_commands(t *testing.T) {
 	for path, text := range readManual(t) {
 		text = strings.ReplaceAll(text, "\\\n", "")
@@ -96,14 +97,15 @@ func TestDocs_commands(t *testing.T) {
 	}
 }
 
-// Every dialect that the guides name is one that the simulator speaks; the index names some for each provider.
+// The simulator must support every dialect that the manual mentions, and the index must list at least one dialect for
+// each identity provider.
 func TestDocs_dialects(t *testing.T) {
 	inText, inIndex := regexp.MustCompile("domicile simulate ([a-z0-9][a-z0-9-]*)"), regexp.MustCompile("`([a-z0-9-]+)`")
 	for path, text := range readManual(t) {
 		named := inText.FindAllStringSubmatch(text, -1)
 		for line := range strings.Lines(text) {
 			if filepath.Base(path) != "README.md" || !strings.HasPrefix(line, "| [") {
-				continue // no row of the index
+				continue // not a row of the index table
 			}
 			cells := strings.Split(strings.Trim(strings.TrimSpace(line), "|"), "|")
 			dialects := inIndex.FindAllStringSubmatch(cells[len(cells)-1], -1)
@@ -120,7 +122,7 @@ func TestDocs_dialects(t *testing.T) {
 	}
 }
 
-// Every quirk that the guides name, in the last cell of a table that ends with such a column, is one that there is.
+// In tables of the manual whose last column is "quirk", every name in that column must be a known quirk.
 func TestDocs_quirks(t *testing.T) {
 	name := regexp.MustCompile("`([A-Za-z]+)`")
 	for path, text := range readManual(t) {

@@ -16,7 +16,7 @@ import (
 )
 
 func main() {
-	net.DefaultResolver = egress.SystemResolver() // for all lookups of the process
+	net.DefaultResolver = egress.SystemResolver() // applies to all DNS lookups in the process
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	if err := cli.Execute(ctx, newRootCommand(), os.Args[1:]); err != nil {

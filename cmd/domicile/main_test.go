@@ -37,7 +37,7 @@ func TestUsage_reportsInvalidCommandLines(t *testing.T) {
 	}
 }
 
-// Whatever a command answers, a program can have it as JSON.
+// Every command must have the -o flag, so that scripts can get its output as JSON.
 func TestOutput_everyCommandHasOutputFlag(t *testing.T) {
 	var walk func(*cobra.Command)
 	walk = func(cmd *cobra.Command) {

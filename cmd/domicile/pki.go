@@ -13,7 +13,7 @@ import (
 	"domicile/internal/textfile"
 )
 
-// nodeValidity is how long a node certificate lives; telemetry warns well before its end.
+// nodeValidity is the lifetime of a node certificate. Telemetry warns well before a certificate expires.
 const nodeValidity = 2 * 365 * 24 * time.Hour
 
 func newPKICommand() *cobra.Command {
@@ -73,7 +73,7 @@ func newPKINodeCommand(out *cli.Output) *cobra.Command {
 	return cmd
 }
 
-// initRegion writes ca.pem, ca.key and keyring.json for a new region into dir; it overwrites nothing.
+// initRegion writes ca.pem, ca.key and keyring.json for a new region to dir. It never overwrites existing files.
 func initRegion(dir, region string) error {
 	cert, key, err := seal.NewAuthority(region, time.Now())
 	if err != nil {
@@ -93,7 +93,7 @@ func initRegion(dir, region string) error {
 	return nil
 }
 
-// issueNode writes NODE.pem and NODE.key into dir, signed by the CA there.
+// issueNode issues a node certificate signed by the CA in dir, and writes NODE.pem and NODE.key to dir.
 func issueNode(dir, node string, hosts []string, write func(string, []byte) error) error {
 	if node == "ca" {
 		return cli.Usagef("a node cannot be called ca: those are the files of the CA")
@@ -116,7 +116,7 @@ func issueNode(dir, node string, hosts []string, write func(string, []byte) erro
 	return write(filepath.Join(dir, node+".key"), []byte(key.Reveal()))
 }
 
-// writeNewFile makes a file that only its owner can read and refuses to overwrite.
+// writeNewFile creates a file that only its owner can read. It fails if the file already exists.
 func writeNewFile(path string, content []byte) error {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
@@ -129,7 +129,7 @@ func writeNewFile(path string, content []byte) error {
 	return f.Close()
 }
 
-// must panics on a programming error in the setup of the command line.
+// must panics if err is not nil. It is used while setting up commands, where an error indicates a bug.
 func must(err error) {
 	if err != nil {
 		panic(err)

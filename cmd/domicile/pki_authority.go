@@ -51,7 +51,8 @@ func newPKIAuthorityCommand() *cobra.Command {
 	return cmd
 }
 
-// dropAuthorities keeps only the newest CA, unless a certificate in dir or on a running node needs an older one.
+// dropAuthorities removes all CAs except the newest. It fails if a certificate in dir or on a running node depends on
+// an older CA.
 func dropAuthorities(cmd *cobra.Command, dir string, authorities *seal.Authorities, nodes *cli.IssuerCheck) (string, error) {
 	before := listValidCertificates(dir, authorities)
 	dropped := authorities.DropOlder()
@@ -65,7 +66,7 @@ func dropAuthorities(cmd *cobra.Command, dir string, authorities *seal.Authoriti
 	return fmt.Sprint("older CAs dropped: ", dropped), cli.WriteBytes(cmd.Context(), filepath.Join(dir, "ca.pem"), authorities.Encode())
 }
 
-// listValidCertificates lists the files in a directory that are valid certificates of nodes.
+// listValidCertificates returns the names of the files in dir that contain a valid node certificate.
 func listValidCertificates(dir string, authorities *seal.Authorities) (names []string) {
 	files, _ := fs.Glob(os.DirFS(dir), "*.pem")
 	for _, name := range files {
@@ -79,7 +80,8 @@ func listValidCertificates(dir string, authorities *seal.Authorities) (names []s
 	return names
 }
 
-// addAuthority needs no old key, so it also replaces one that is lost, and can be repeated if it is interrupted.
+// addAuthority adds a new CA to ca.pem and replaces ca.key. It does not need the old key, so it can replace a lost key
+// and is safe to run again after an interruption.
 func addAuthority(ctx context.Context, dir string, current []byte) (string, error) {
 	certificate, key, err := seal.RenewAuthority(current, time.Now())
 	if err != nil {

@@ -50,7 +50,8 @@ func newServeCommand() *cobra.Command {
 	return cmd
 }
 
-// checkConfig reports whether the node would start, and prints warnings to standard error.
+// checkConfig returns an error if the node could not start with the given configuration. It prints warnings to standard
+// error.
 func checkConfig(cmd *cobra.Command, file string, out *cli.Output) error {
 	result, err := node.Check(cmd.Context(), file)
 	if err != nil {
@@ -62,7 +63,8 @@ func checkConfig(cmd *cobra.Command, file string, out *cli.Output) error {
 	return out.PrintResult(cmd.OutOrStdout(), "configuration of node %s is good", result.Identity)
 }
 
-// cancelOnEOF ends the context when in ends: dev holds the other end, so that no node outlives it.
+// cancelOnEOF returns a context that is canceled when in reaches EOF. The dev command holds the other end of the pipe,
+// so that no node outlives it.
 func cancelOnEOF(ctx context.Context, in io.Reader) (context.Context, context.CancelFunc) {
 	ctx, stop := context.WithCancel(ctx)
 	go func() {

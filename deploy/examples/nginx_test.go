@@ -1,4 +1,4 @@
-// Package examples_test runs the examples that need no more than a proxy.
+// Package examples_test tests the examples that do not need a running region.
 package examples_test
 
 import (
@@ -31,8 +31,8 @@ func readNginxConfig(t *testing.T) string {
 	return string(text)
 }
 
-// Connections to the region and the application are kept only with HTTP/1.1 and without nginx's own Connection header, which each
-// location that sets headers has to say again.
+// nginx reuses connections to the region and the application only with HTTP/1.1 and a cleared Connection header. Every
+// location that sets headers must clear that header again.
 func TestNginx_configEnablesKeepAlive(t *testing.T) {
 	text := readNginxConfig(t)
 	if !strings.Contains(text, "proxy_http_version 1.1;") {
@@ -53,7 +53,7 @@ func TestNginx_configEnablesKeepAlive(t *testing.T) {
 	}
 }
 
-// backend is what nginx leads to. It counts the connections that it gets.
+// backend is an upstream server for nginx that counts incoming connections.
 type backend struct {
 	*httptest.Server
 	connections  atomic.Int64
@@ -80,7 +80,8 @@ func newBackend(t *testing.T, handle func(b *backend, w http.ResponseWriter, r *
 
 func (b *backend) address() string { return b.Listener.Addr().String() }
 
-// startNginx runs the example before two backends, and returns its address and a client that trusts it.
+// startNginx runs nginx with the example configuration in front of two backends. It returns the URL of nginx and a
+// client that trusts its certificate.
 func startNginx(t *testing.T, binary string, region, app *backend) (string, *http.Client) {
 	t.Helper()
 	dir := t.TempDir()
@@ -149,7 +150,7 @@ func startNginx(t *testing.T, binary string, region, app *backend) (string, *htt
 	}
 }
 
-// serveEventStream answers as the region's event streams do: an event, and then nothing until the client goes.
+// serveEventStream imitates a region's event stream. It sends one event and then waits until the client disconnects.
 func serveEventStream(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "text/event-stream")
 	w.Header().Set("X-Accel-Buffering", "no")
@@ -158,7 +159,8 @@ func serveEventStream(w http.ResponseWriter, r *http.Request) {
 	<-r.Context().Done()
 }
 
-// checkEventStream wants the first event while the stream goes on, and what tells another nginx in front not to keep it.
+// checkEventStream checks that the first event arrives while the stream is still open, along with the header that
+// disables buffering in any other nginx in front.
 func checkEventStream(t *testing.T, client *http.Client, url string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
@@ -178,8 +180,8 @@ func checkEventStream(t *testing.T, client *http.Client, url string) {
 	}
 }
 
-// Debian's nginx takes the example, keeps its connections, lets large groups and long cookies through, and tells the application
-// who is signed in. Where nginx is not installed its text alone is judged, above.
+// Debian's nginx accepts the example configuration, reuses connections, passes large groups and long cookies, and tells
+// the application who is signed in. If nginx is not installed, only the static check above applies.
 func TestNginx_proxiesRequests(t *testing.T) {
 	binary, err := exec.LookPath("nginx")
 	if err != nil {

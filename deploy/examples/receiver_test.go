@@ -15,7 +15,8 @@ import (
 	"time"
 )
 
-// The receiver in Python has the right last word, also if a deactivation passes older events: each event by its own id, each person by time.
+// The Python webhook receiver ends with the correct state even if a deactivation is delivered ahead of older events. It
+// deduplicates events by ID, and orders each user's events by time.
 func TestWebhookReceiver_handlesDuplicateAndReorderedEvents(t *testing.T) {
 	python, err := exec.LookPath("python3")
 	if err != nil {
@@ -85,7 +86,7 @@ func TestWebhookReceiver_handlesDuplicateAndReorderedEvents(t *testing.T) {
 	}
 }
 
-// Behind the example of Envoy nobody chooses their own address, and no stream is cut.
+// The Envoy example must prevent clients from spoofing their address, and must not time out event streams.
 func TestEnvoy_usesRemoteAddressAndDisablesTimeout(t *testing.T) {
 	text, err := os.ReadFile("envoy.yaml")
 	if err != nil {

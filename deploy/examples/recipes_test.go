@@ -7,17 +7,17 @@ import (
 	"testing"
 )
 
-// Limits for the code of a recipe, without imports, comments and empty lines, and for the size of its page.
+// Size limits for a recipe's code and its page. Imports, comments and empty lines do not count as lines of code.
 const (
 	maxCodeLines = 25
 	maxColumns   = 140
 	maxPageLines = 60
 )
 
-// preamble is the package clause and the imports of a file.
+// preamble matches the package clause and the imports of a file.
 var preamble = regexp.MustCompile(`\A(?:package \w+\n|import \([^)]*\)\n|(?:import|from) .*\n|\n)*`)
 
-// TestRecipes_matchExamples: the manual shows the code that runs, all of it, and it is short.
+// Each recipe in the manual must show the complete code of its example, and must be short.
 func TestRecipes_matchExamples(t *testing.T) {
 	for page, file := range map[string]string{
 		"nextjs.md": "nextjs/auth.ts", "python.md": "flask/signin.py", "go.md": "app/signin.go", "express.md": "express/signin.js",

@@ -6,10 +6,11 @@ import (
 	"domicile/fsm/wire"
 )
 
-// PutRole makes or replaces a role that the operator adds; the header names no organization.
+// PutRole creates or replaces a custom role. Roles are defined by the operator for the whole region, so the command has
+// no organization.
 type PutRole struct {
 	ID            directory.RoleID
-	ExpectVersion uint64 // 0: it must be new
+	ExpectVersion uint64 // 0 if the role must not exist yet
 	directory.RoleFields
 }
 
@@ -21,20 +22,20 @@ func (p *PutRole) fields(f wire.Fields) {
 	wire.Text(f, &p.Description)
 }
 
-// DeleteRole removes a role that nobody has and no group leads to.
+// DeleteRole deletes a role that is not assigned to any user or used in any group mapping.
 type DeleteRole struct{ ID directory.RoleID }
 
 func (*DeleteRole) Kind() Kind             { return KindDeleteRole }
 func (p *DeleteRole) fields(f wire.Fields) { wire.Text(f, &p.ID) }
 
-// PutTeam makes a team by hand, or renames one.
+// PutTeam creates a team manually, or renames a team.
 type PutTeam struct {
 	ID            directory.TeamID
-	ExpectVersion uint64 // 0: it must be new
+	ExpectVersion uint64 // 0 if the team must not exist yet
 	directory.TeamFields
 	NameKey string
-	// ShareName accepts a name that another team has too. A restore needs it, because groups may take any name, and their teams can
-	// outlive them.
+	// ShareName allows a name that another team already has. A restore needs this, because groups can have any name and
+	// their teams can outlive them.
 	ShareName bool
 }
 
@@ -47,20 +48,20 @@ func (p *PutTeam) fields(f wire.Fields) {
 	f.Later(wire.TenthLevel, func(f wire.Fields) { f.Bool(&p.ShareName) })
 }
 
-// DeleteTeam removes a team that was made by hand, with its memberships.
+// DeleteTeam deletes a manually created team and its memberships.
 type DeleteTeam struct{ ID directory.TeamID }
 
 func (*DeleteTeam) Kind() Kind             { return KindDeleteTeam }
 func (p *DeleteTeam) fields(f wire.Fields) { wire.Text(f, &p.ID) }
 
-// ChangeGrants takes away and gives what people have by hand, all of it or nothing. A grant about the same is replaced; what is not there
-// cannot be taken away, which is no refusal.
+// ChangeGrants atomically removes and adds manual grants. A new grant replaces an existing grant for the same user and
+// team or role. Removing a grant that does not exist is not an error.
 type ChangeGrants struct {
 	Drop []Grant
 	Put  []Grant
 }
 
-// Grant is a directory.Grant to somebody who is named by id.
+// Grant is a directory.Grant that identifies its user by ID.
 type Grant struct {
 	User     directory.ResourceID
 	Team     directory.TeamID
@@ -83,11 +84,11 @@ func grantFields(f wire.Fields, g *Grant) {
 	wire.Int(f, &g.Expires)
 }
 
-// PutAccess puts an organization's access settings in force.
+// PutAccess replaces an organization's access settings.
 type PutAccess struct {
-	ExpectVersion uint64 // 0: none were chosen yet
+	ExpectVersion uint64 // 0 if no settings have been saved yet
 	Settings      directory.AccessSettings
-	Convert       []directory.ResourceID // people whom the identity provider takes over with them
+	Convert       []directory.ResourceID // users that the identity provider takes over in the same step
 }
 
 func (*PutAccess) Kind() Kind { return KindPutAccess }

@@ -6,9 +6,9 @@ import (
 	"domicile/fsm/wire"
 )
 
-// PutBrand replaces the brand of the header's organization. With empty fields it has none.
+// PutBrand replaces the organization's brand. Empty fields remove the brand.
 type PutBrand struct {
-	ExpectVersion uint64 // 0: it must have none
+	ExpectVersion uint64 // 0 if the organization must not have a brand yet
 	directory.BrandFields
 }
 

@@ -1,4 +1,6 @@
-// Package command is the vocabulary of the replicated log: every kind of change that may enter it, its header, its bytes
-// and its result. A released kind never changes; fields are only appended.
-// It never applies anything and never holds protocol text: services compile SCIM and HTML forms into these commands.
+// Package command defines the commands of the replicated log: their kinds, their common header, their encoding and
+// their results. A released kind never changes, except that fields can be appended.
+//
+// The package does not apply commands, and commands never contain protocol text. Services compile SCIM requests and
+// HTML forms into them.
 package command

@@ -9,8 +9,8 @@ import (
 	"domicile/fsm/wire"
 )
 
-// Bounds of one raft entry. The leader closes an entry at whichever comes first; a single command may not exceed
-// MaxCommandBytes, so that no entry delays heartbeats.
+// Limits of a Raft entry. The leader closes an entry when it reaches MaxEntryCommands or MaxEntryBytes. A single
+// command must not exceed MaxCommandBytes, so that no entry delays heartbeats.
 const (
 	MaxEntryCommands = 256
 	MaxEntryBytes    = 128 << 10
@@ -20,13 +20,14 @@ const (
 // entryFormat is the first byte of every entry.
 const entryFormat = 1
 
-// Entry is one raft log entry: many commands under one header. Region and cluster are checked before anything is applied;
-// At is the leader's clock when it proposed, never before an earlier entry's (the FSM takes the later of the two).
+// Entry is a Raft log entry: a batch of commands with a common header. Region and Cluster are checked before any
+// command is applied. At is the leader's time when it proposed the entry. If the previous entry has a later time, the
+// FSM uses that one, so time never goes backward.
 type Entry struct {
 	Region   string
 	Cluster  string
 	At       directory.Time
-	Commands [][]byte // each as Command.Encode made it
+	Commands [][]byte // encoded by Command.Encode
 }
 
 // Encode returns the entry's bytes.
@@ -47,8 +48,8 @@ func (e *Entry) Encode() []byte {
 	return w.Bytes()
 }
 
-// DecodedEntry is an entry whose commands are decoded. Each command owns its memory, so that a record that outlives the
-// entry does not keep its neighbours alive.
+// DecodedEntry is an entry with decoded commands. Each command owns its memory, so a record that outlives the entry
+// does not keep the other commands alive.
 type DecodedEntry struct {
 	Region   string
 	Cluster  string
@@ -56,12 +57,12 @@ type DecodedEntry struct {
 	Commands []Command
 }
 
-// DecodeEntry reads what Entry.Encode wrote.
+// DecodeEntry decodes an entry that was encoded by Entry.Encode.
 func DecodeEntry(data []byte) (DecodedEntry, error) {
 	if len(data) == 0 || data[0] != entryFormat {
 		return DecodedEntry{}, fmt.Errorf("%w: entry format is not %d", wire.ErrMalformed, entryFormat)
 	}
-	r := wire.NewReader(unsafe.String(unsafe.SliceData(data), len(data))[1:]) // no text of it is kept
+	r := wire.NewReader(unsafe.String(unsafe.SliceData(data), len(data))[1:]) // safe because the result does not reference data
 	e := DecodedEntry{Region: strings.Clone(r.Text()), Cluster: strings.Clone(r.Text()), At: directory.Time(r.Int())}
 	n := r.Count()
 	e.Commands = make([]Command, 0, n)

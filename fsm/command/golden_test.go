@@ -22,7 +22,7 @@ import (
 
 var update = flag.Bool("update", false, "write the golden files of kinds that were not released yet")
 
-// checkGolden compares got with a file of hex digits, or writes the file under -update.
+// checkGolden compares got with a hex-encoded golden file. With -update, it writes the file first.
 func checkGolden(t *testing.T, name string, got []byte) {
 	t.Helper()
 	path := filepath.Join("testdata", name+".hex")
@@ -77,8 +77,7 @@ func TestCommand_golden(t *testing.T) {
 	}
 }
 
-// Each constant of type Kind has a row, and names and numbers are used once.
-// skippedKind is the one number that no released kind has.
+// skippedKind is the only gap in the numbering of released kinds.
 const skippedKind = 69
 
 func TestKinds_haveUniqueNamesAndConsecutiveNumbers(t *testing.T) {
@@ -182,7 +181,7 @@ func TestDecode_rejectsMalformedInput(t *testing.T) {
 	}
 }
 
-// A command that outlives its entry does not keep the entry's memory: the golden entry is overwritten after decoding.
+// Decoded commands must not share memory with the encoded entry. The test overwrites the entry after decoding it.
 func TestDecodeEntry_ownsItsMemory(t *testing.T) {
 	entry := sampleEntry()
 	data := entry.Encode()
@@ -196,7 +195,8 @@ func TestDecodeEntry_ownsItsMemory(t *testing.T) {
 	}
 }
 
-// FuzzDecodeEntry: hostile bytes never panic, and what decodes has a stable encoding.
+// FuzzDecodeEntry checks that arbitrary input never causes a panic, and that every decoded command has a stable
+// encoding.
 func FuzzDecodeEntry(f *testing.F) {
 	entry := sampleEntry()
 	f.Add(entry.Encode())

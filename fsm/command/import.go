@@ -5,12 +5,14 @@ import (
 	"domicile/fsm/wire"
 )
 
-// Import applies other commands to the header's organization, in their order and by their rules, with three differences: nobody is mailed,
-// new people get no invitation, and the audit log has one row for all of them. It ends before the first step that is refused; Result.Version
-// counts those before it. Only a refusal of the first step is a refusal of the command.
+// Import applies a sequence of commands to the organization. Each step follows its usual rules, except that no emails
+// are sent, new users get no invitation, and the audit log gets a single row for all steps.
+//
+// The import stops at the first step that is rejected, and Result.Version is the number of steps applied before it. The
+// command itself fails only if its first step is rejected.
 type Import struct{ Steps []Payload }
 
-// MaxImportSteps bounds the steps of an Import.
+// MaxImportSteps is the maximum number of steps in an Import.
 const MaxImportSteps = 1000
 
 func (*Import) Kind() Kind { return KindImport }
@@ -22,7 +24,7 @@ func (p *Import) fields(f wire.Fields) {
 		}
 		wire.Uint(f, &kind)
 		if f.IsReading() && kind != KindImport && int(kind) < len(table) && table[kind].payload != nil {
-			f.Detach() // so that one person's record does not keep the bytes of all
+			f.Detach() // so that one user's record does not keep the whole import in memory
 			*step = table[kind].payload()
 		}
 		if *step != nil {
@@ -31,8 +33,8 @@ func (p *Import) fields(f wire.Fields) {
 	})
 }
 
-// PutSCIMID says by which id the identity provider knows one of its users or groups from the service that it had before. No other user, or no
-// other group, may have it.
+// PutSCIMID records the ID that a user or group had in the previous SCIM service, which the identity provider still
+// uses. The ID must be unique among the organization's users, or among its groups.
 type PutSCIMID struct {
 	ID     directory.ResourceID
 	SCIMID string
@@ -44,13 +46,13 @@ func (p *PutSCIMID) fields(f wire.Fields) {
 	wire.Text(f, &p.SCIMID)
 }
 
-// PutSCIMPath sets the base path at which the identity provider of the header's organization is served besides the usual one.
+// PutSCIMPath sets an additional base path for the organization's SCIM endpoint.
 type PutSCIMPath struct{ Path string }
 
 func (*PutSCIMPath) Kind() Kind             { return KindPutSCIMPath }
 func (p *PutSCIMPath) fields(f wire.Fields) { wire.Text(f, &p.Path) }
 
-// PutLink ties an account at the provider of a connection to a user, as the first sign-in would.
+// PutLink links an account at a connection's identity provider to a user, as the first sign-in would.
 type PutLink struct {
 	Connection directory.ConnectionID
 	Subject    string

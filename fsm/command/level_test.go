@@ -14,7 +14,8 @@ import (
 	"domicile/fsm/command"
 )
 
-// What a release could write needs its level, all else a newer one: else a member of that release would halt at it.
+// Each sample must require exactly the level that introduced it. If it required a lower level, nodes of an older
+// release would halt on it.
 func TestCommand_EncodeWithLevel(t *testing.T) {
 	for _, p := range samples() {
 		want := uint64(command.SecondLevel)
@@ -46,8 +47,8 @@ func TestCommand_EncodeWithLevel(t *testing.T) {
 	}
 }
 
-// releasedLevels has what the released levels consist of: their last kinds, and the functions that append fields. Golden bytes and
-// replays hold what these do; a new kind or group of fields needs a level that is not released yet.
+// releasedLevels describes the released levels: the last kind of each, and the functions that append fields at them.
+// Golden files and replays pin their behavior. A new kind or group of fields needs an unreleased level.
 var releasedLevels = struct {
 	lastKind map[uint64]command.Kind
 	appends  []string
@@ -93,7 +94,7 @@ func TestLevels_areClosed(t *testing.T) {
 	}
 }
 
-// findLaterCalls lists the functions that call Later with a released level.
+// findLaterCalls returns the enclosing function and the level of every call to Later, sorted.
 func findLaterCalls(t *testing.T) []string {
 	var found []string
 	for _, dir := range []string{".", "../record", "../state"} {
@@ -124,7 +125,7 @@ func findLaterCalls(t *testing.T) []string {
 	return found
 }
 
-// laterLevel returns the level that a call of Later names, or "" for any other node.
+// laterLevel returns the name of the level if n is a call to Later, and "" otherwise.
 func laterLevel(n ast.Node) string {
 	call, ok := n.(*ast.CallExpr)
 	if !ok {
@@ -139,7 +140,7 @@ func laterLevel(n ast.Node) string {
 	return "a level without a name"
 }
 
-// receiverOrFuncName names a method's type, or a function.
+// receiverOrFuncName returns the receiver's type name if f is a method, and the function's name otherwise.
 func receiverOrFuncName(f *ast.FuncDecl) string {
 	if f.Recv == nil {
 		return f.Name.Name

@@ -17,7 +17,7 @@ func noteFields(f wire.Fields, n *directory.SyncNote) {
 	f.Later(wire.ThirdLevel, func(f wire.Fields) { wire.Texts(f, &n.LeftOut) })
 }
 
-// writeNote writes a command's note behind its length; none is a length of zero.
+// writeNote writes a command's note with a length prefix. A nil note is written as length zero.
 func writeNote(w *wire.Writer, n *directory.SyncNote) {
 	if n == nil {
 		w.Uint(0)
@@ -26,7 +26,7 @@ func writeNote(w *wire.Writer, n *directory.SyncNote) {
 	w.Nested(func(w *wire.Writer) { noteFields(wire.ForWriter(w), n) })
 }
 
-// readNote reads what writeNote wrote. The note shares memory with nothing else.
+// readNote reads a note that was written by writeNote. The note owns its memory.
 func readNote(r *wire.Reader) (*directory.SyncNote, error) {
 	body := r.Text()
 	if body == "" {
@@ -37,9 +37,11 @@ func readNote(r *wire.Reader) (*directory.SyncNote, error) {
 	return note, part.Done()
 }
 
-// AppendSyncLog adds rows to the sync log of the header's organization: what no command carried a note of. The ledger
-// stamps Seq and Ordinal, gives a row without a time (or with one to come) its own, and the header's Actor to a row without;
-// texts are cut as directory.SyncRow.Fit does. More than directory.MaxSyncBatch rows are KindTooLarge.
+// AppendSyncLog adds rows to the organization's sync log, for requests that no command's note has recorded.
+//
+// The ledger sets Seq and Ordinal, replaces a missing or future time with its own, and uses the command's Actor for
+// rows that have none. Strings are truncated by directory.SyncRow.Fit. A command with more than directory.MaxSyncBatch
+// rows fails with KindTooLarge.
 type AppendSyncLog struct{ Rows []directory.SyncRow }
 
 func (*AppendSyncLog) Kind() Kind { return KindAppendSyncLog }
@@ -59,18 +61,22 @@ func (p *AppendSyncLog) fields(f wire.Fields) {
 	})
 }
 
-// MarkNotified notes that the owners of the header's organization were told of this many failures, counted as
-// directory.SyncCounts.Failures. Fewer than were told before is a no-op, more than there were is KindInvalid.
+// MarkNotified records how many sync failures the organization's owners have been notified of, counted as in
+// directory.SyncCounts.Failures. A count below the previous one is a no-op, and a count above the actual number of
+// failures fails with KindInvalid.
 type MarkNotified struct{ Failures uint64 }
 
 func (*MarkNotified) Kind() Kind             { return KindMarkNotified }
 func (p *MarkNotified) fields(f wire.Fields) { wire.Uint(f, &p.Failures) }
 
-// RecordRefusals adds refused sign-ins to the log of the header's organization; what a service tells of one is At, Way, Reason,
-// Reference, More, Connection, User, Email, Agent, Address and Measures. The ledger stamps the rest; a time to come becomes its own, and
-// one that is too long ago directory.MaxRefusalAge ago. A row about a user who is gone is left out, and before the
-// sixth level so is an address that is neither the root user's nor one of break glass. More than directory.MaxRefusalBatch rows are KindTooLarge, a row without a
-// reason or a way is KindInvalid.
+// RecordRefusals adds refused sign-ins to the organization's sign-in log. The service sets At, Way, Reason, Reference,
+// More, Connection, User, Email, Agent, Address and Measures, and the ledger sets the other fields.
+//
+// At is clamped so that it is neither in the future nor older than directory.MaxRefusalAge. Rows about users who no
+// longer exist are skipped. Below level 6, Email is cleared unless it is the root address or a break-glass address.
+//
+// The command fails with KindTooLarge if it has more than directory.MaxRefusalBatch rows, and with KindInvalid if a row
+// has no reason or no sign-in method.
 type RecordRefusals struct{ Rows []directory.SignIn }
 
 func (*RecordRefusals) Kind() Kind { return KindRecordRefusals }

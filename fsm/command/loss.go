@@ -5,7 +5,8 @@ import (
 	"domicile/fsm/wire"
 )
 
-// RestoreLoss puts memberships that people lost beside the identity provider's facts, and gives them by hand what else they lost.
+// RestoreLoss restores the access that users lost. Group memberships are stored separately from the identity provider's
+// data, and everything else is restored as manual grants.
 type RestoreLoss struct {
 	Loss  uint64
 	Users []directory.ResourceID
@@ -23,7 +24,7 @@ func (p *RestoreLoss) fields(f wire.Fields) {
 	})
 }
 
-// EndRestored takes back what RestoreLoss gave people.
+// EndRestored revokes the access that RestoreLoss restored for the given users.
 type EndRestored struct {
 	Loss  uint64
 	Users []directory.ResourceID

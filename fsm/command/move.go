@@ -6,12 +6,12 @@ import (
 	"domicile/fsm/wire"
 )
 
-// StepMove takes the move of the header's organization to its next state.
+// StepMove advances the organization's move to its next state.
 type StepMove struct {
-	ExpectVersion uint64 // of the move; 0: whatever it is
+	ExpectVersion uint64 // version of the move; 0 matches any version
 	To            directory.MoveState
-	Destination   directory.Cluster // with MoveRequested
-	Slug          string            // with MoveLeft: the one that it has there
+	Destination   directory.Cluster // set for MoveRequested
+	Slug          string            // set for MoveLeft: the organization's slug at the destination
 }
 
 func (*StepMove) Kind() Kind { return KindStepMove }
@@ -22,10 +22,10 @@ func (p *StepMove) fields(f wire.Fields) {
 	wire.Text(f, &p.Slug)
 }
 
-// NoteArchive has the audit logs tell that an archive of the header's organization is handed out.
+// NoteArchive records in the audit logs that an archive of the organization is being exported.
 type NoteArchive struct {
 	For  directory.Cluster
-	Copy bool // for tests
+	Copy bool // whether the archive is for a test copy
 }
 
 func (*NoteArchive) Kind() Kind { return KindNoteArchive }
@@ -34,7 +34,7 @@ func (p *NoteArchive) fields(f wire.Fields) {
 	f.Bool(&p.Copy)
 }
 
-// StagePart keeps a part of an archive until the header's organization arrives.
+// StagePart stores part of an archive for a later Arrive command.
 type StagePart struct {
 	ID      directory.PartID
 	Content string
@@ -46,19 +46,20 @@ func (p *StagePart) fields(f wire.Fields) {
 	wire.Text(f, &p.Content)
 }
 
-// DropParts discards the parts that wait for the header's organization, and voids its final archives.
+// DropParts discards the organization's staged archive parts and invalidates its final archives.
 type DropParts struct{}
 
 func (*DropParts) Kind() Kind         { return KindDropParts }
 func (*DropParts) fields(wire.Fields) {}
 
-// Arrive makes the header's organization from staged parts, whole or not at all. The ledger checks only that it fits into the region: the
-// proposer checks on a dry run that its records agree with each other (state.View.CheckOrganization).
+// Arrive atomically creates the organization from its staged archive parts. The ledger checks only that the
+// organization is compatible with the region. The proposer must use a dry run to check that its records are consistent
+// (see state.View.CheckOrganization).
 type Arrive struct {
 	Why     directory.ArrivalKind
 	From    directory.Cluster
 	Frozen  uint64 // see directory.Move
-	Slug    string // empty: the one that it has
+	Slug    string // empty to keep the archive's slug
 	Parts   []directory.PartID
 	Secrets []directory.Resealed
 }

@@ -8,7 +8,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-// What a note tells of names that were left out needs the third level, and nothing else of it does.
+// A note requires level 3 only if LeftOut is set.
 func TestNote_leftOutNeedsLevelThree(t *testing.T) {
 	c := sampleCommand(&command.DeleteUser{ID: "user-1"})
 	_, without := c.EncodeWithLevel()

@@ -6,13 +6,14 @@ import (
 	"domicile/fsm/wire"
 )
 
-// RaiseLevel turns on the behaviour of a newer release, once every member supports it. It never goes down.
+// RaiseLevel enables the behavior of a newer release once every node supports it. The level never decreases.
 type RaiseLevel struct{ Level uint64 }
 
 func (*RaiseLevel) Kind() Kind             { return KindRaiseLevel }
 func (p *RaiseLevel) fields(f wire.Fields) { wire.Uint(f, &p.Level) }
 
-// OrganizationFields is what a person chooses about an organization. SCIM takes only the steps that directory.ProvisioningState.May allows.
+// OrganizationFields holds the configurable fields of an organization. The SCIM state can change only as
+// directory.ProvisioningState.May allows.
 type OrganizationFields directory.OrganizationFields
 
 func (v *OrganizationFields) fields(f wire.Fields) {
@@ -41,15 +42,16 @@ func (v *OrganizationFields) fields(f wire.Fields) {
 	})
 }
 
-// CreateOrganization makes the organization that the command's header names. Slug and domains must be free.
+// CreateOrganization creates an organization with the ID in the command's header. Its slug and domains must not be in
+// use.
 type CreateOrganization struct{ OrganizationFields }
 
 func (*CreateOrganization) Kind() Kind             { return KindCreateOrganization }
 func (p *CreateOrganization) fields(f wire.Fields) { p.OrganizationFields.fields(f) }
 
-// UpdateOrganization replaces the fields of the header's organization.
+// UpdateOrganization replaces the organization's fields.
 type UpdateOrganization struct {
-	ExpectVersion uint64 // 0: whatever it is
+	ExpectVersion uint64 // 0 matches any version
 	OrganizationFields
 }
 
@@ -59,10 +61,11 @@ func (p *UpdateOrganization) fields(f wire.Fields) {
 	p.OrganizationFields.fields(f)
 }
 
-// DeleteOrganization removes the header's organization and everything in it: people, groups, tokens, connections, sessions.
+// DeleteOrganization deletes the organization with all of its data, including users, groups, tokens, connections and
+// sessions.
 type DeleteOrganization struct {
-	Copy   string // name of the file with the organization's copy; empty: there is none
-	Frozen uint64 // with Copy: the freeze during which it was saved, which must still be active
+	Copy   string // name of the file that holds a copy of the organization, if any
+	Frozen uint64 // the freeze during which Copy was saved; it must still be active
 }
 
 func (*DeleteOrganization) Kind() Kind { return KindDeleteOrganization }
@@ -73,17 +76,18 @@ func (p *DeleteOrganization) fields(f wire.Fields) {
 	})
 }
 
-// FreezeOrganization stops writes to the header's organization for directory.FreezeTTL. The result's version identifies the freeze.
+// FreezeOrganization blocks writes to the organization for directory.FreezeTTL. The result's version identifies the
+// freeze.
 type FreezeOrganization struct{}
 
 func (*FreezeOrganization) Kind() Kind         { return KindFreezeOrganization }
 func (*FreezeOrganization) fields(wire.Fields) {}
 
-// StepProvisioning takes a request for SCIM to its next state, see directory.ProvisioningState.May.
+// StepProvisioning moves a request for SCIM to its next state (see directory.ProvisioningState.May).
 type StepProvisioning struct {
-	From directory.ProvisioningState // the present state; another one is refused
+	From directory.ProvisioningState // must match the current state
 	To   directory.ProvisioningState
-	Note string // the operator's words; those with which a request is returned tell it from one that was taken back
+	Note string // the operator's comment; it distinguishes a returned request from a withdrawn one
 }
 
 func (*StepProvisioning) Kind() Kind { return KindStepProvisioning }
@@ -93,15 +97,16 @@ func (p *StepProvisioning) fields(f wire.Fields) {
 	wire.Text(f, &p.Note)
 }
 
-// MoveRoot gives the root user another address, confirmed there, and keeps what it signs in with; or takes such a change back
-// (see directory.RootEmailChange), after which nothing signs in as the root user. Its sessions end either way.
+// MoveRoot changes the root user's address to one that was confirmed by email, and keeps the root user's credentials.
+// If Back is set, it instead reverts such a change (see directory.RootEmailChange) and deletes the credentials. In both cases
+// the root user's sessions end.
 type MoveRoot struct {
-	From string // its present address
-	To   string // folded; no user of the organization is called so, and it is no break-glass address
-	// Challenge is of the code that was mailed to the new address; it is used up.
+	From string // the current address
+	To   string // case-folded; must not be a user name or a break-glass address
+	// Challenge identifies the code that was emailed to the new address. The command consumes it.
 	Challenge       directory.Hash
 	ChallengeExpiry directory.Time
-	Back            uint64 // the Seq of the change to take back; then the rest is zero
+	Back            uint64 // Seq of the change to revert; if set, all other fields are zero
 }
 
 func (*MoveRoot) Kind() Kind { return KindMoveRoot }

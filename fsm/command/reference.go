@@ -6,10 +6,11 @@ import (
 	"domicile/fsm/wire"
 )
 
-// PutReferences gives users and teams of the header's organization the SaaS's own ids: all of them, or none.
+// PutReferences atomically assigns reference IDs to users and teams. A reference ID is the ID that the operator's own
+// product uses.
 type PutReferences struct {
 	References []directory.Reference
-	OnlyFirst  bool // refuse to replace one
+	OnlyFirst  bool // fail instead of replacing an existing reference ID
 }
 
 func (*PutReferences) Kind() Kind { return KindPutReferences }

@@ -5,23 +5,24 @@ import (
 	"domicile/fsm/wire"
 )
 
-// MaxNodes bounds how many nodes one NoteNodes names.
+// MaxNodes is the maximum number of names in a NoteNodes command.
 const MaxNodes = 256
 
-// NoteNodes notes nodes that have become members under names which the region did not know. The leader proposes it.
+// NoteNodes records the names of nodes that have joined the cluster and are not yet known to the ledger. The leader
+// proposes it.
 type NoteNodes struct{ Names []string }
 
-// RemoveNode shuts a node out: nobody joins under its name until AllowNode.
+// RemoveNode bans a node. No node can join under that name until AllowNode lifts the ban.
 type RemoveNode struct{ Name string }
 
-// AllowNode lets a node join again that was removed.
+// AllowNode allows a removed node to join again.
 type AllowNode struct{ Name string }
 
-// KeepNode records in the audit log that an operator chose the data of one node over that of others.
+// KeepNode records in the audit log that an operator chose to keep one node's data instead of the other nodes'.
 type KeepNode struct{ Name string }
 
-// EndQuiet says that a restored region is the real one: it sends again what it has to. With Drop it forgets the mails and logouts that
-// waited until now.
+// EndQuiet confirms that a restored region is the real one, so that it leaves quiet mode and resumes deliveries. If
+// Drop is set, pending emails and logouts are discarded.
 type EndQuiet struct{ Drop bool }
 
 func (*NoteNodes) Kind() Kind             { return KindNoteNodes }
@@ -39,7 +40,7 @@ func (p *AllowNode) fields(f wire.Fields) { wire.Text(f, &p.Name) }
 func (*EndQuiet) Kind() Kind             { return KindEndQuiet }
 func (p *EndQuiet) fields(f wire.Fields) { f.Bool(&p.Drop) }
 
-// SettingsFields is what the operator decides for the region, see directory.Settings.
+// SettingsFields holds the region's settings, which the operator controls. See directory.Settings.
 type SettingsFields struct {
 	Plans             []directory.Plan
 	DefaultPlan       string
@@ -51,9 +52,9 @@ type SettingsFields struct {
 	EventMegabytes    int
 }
 
-// PutSettings replaces the region's settings; the header names no organization.
+// PutSettings replaces the region's settings. The command has no organization.
 type PutSettings struct {
-	ExpectVersion uint64 // 0: nobody has put any yet; before the third level, whatever it is
+	ExpectVersion uint64 // 0 if no settings have been saved yet; below level 3, 0 matches any version
 	SettingsFields
 }
 
@@ -78,8 +79,8 @@ func (p *PutSettings) fields(f wire.Fields) {
 	})
 }
 
-// NoteBackup notes that a backup of the region was sent whole; the header names no organization. One of an older moment than the
-// backup that is noted changes nothing.
+// NoteBackup records that a backup of the region was uploaded completely. It is a no-op if a newer backup is already
+// recorded. The command has no organization.
 type NoteBackup struct {
 	Began directory.Time
 	Seq   uint64
@@ -93,10 +94,10 @@ func (p *NoteBackup) fields(f wire.Fields) {
 	wire.Uint(f, &p.Size)
 }
 
-// MaxMessageIDs bounds the messages that one command acknowledges.
+// MaxMessageIDs is the maximum number of messages that one command can acknowledge.
 const MaxMessageIDs = 1000
 
-// AckMessages takes messages that were delivered, or given up, out of the outbox; one that is not there is passed over. The header names no
+// AckMessages removes delivered or abandoned messages from the outbox. Unknown IDs are ignored. The command has no
 // organization.
 type AckMessages struct{ IDs []directory.MessageID }
 
@@ -108,7 +109,8 @@ func (p *AckMessages) fields(f wire.Fields) {
 	})
 }
 
-// Reseal exchanges sealed secrets of the header's organization, or of the region. One that was replaced meanwhile stays.
+// Reseal replaces sealed secrets of the organization, or of the region, with re-encrypted ones. Secrets that have
+// changed in the meantime are skipped.
 type Reseal struct{ Secrets []directory.Resealed }
 
 func (*Reseal) Kind() Kind             { return KindReseal }

@@ -8,19 +8,19 @@ import (
 	"domicile/fsm/wire"
 )
 
-// Result is what the ledger answers to one command. It is remembered with the request id and crosses the peer link, so
-// its fields are append-only.
+// Result is the outcome of applying a command. It is stored under the request ID and sent between nodes, so its fields
+// are append-only.
 type Result struct {
 	Seq      uint64         // the command's position in the ledger
-	Version  uint64         // version of the touched resource: Seq, or an older one when nothing changed
-	Changed  bool           // false for a true no-op
-	Created  directory.Time // of the touched resource
+	Version  uint64         // version of the affected resource: Seq, or an older one if nothing changed
+	Changed  bool           // false if the command was a no-op
+	Created  directory.Time // creation time of the affected resource
 	Modified directory.Time
-	// Error is the ledger's refusal, nil on success. Its cause (Err) is not carried.
+	// Error is the ledger's refusal, or nil on success. Its underlying cause (Err) is not encoded.
 	Error *directory.Error
 }
 
-// Err returns the refusal as an error, nil on success.
+// Err returns the refusal as an error, or nil on success.
 func (r *Result) Err() error {
 	if r.Error == nil {
 		return nil
@@ -45,7 +45,7 @@ func (r *Result) Encode(w *wire.Writer) {
 	w.Int(int64(r.Error.RetryAfter))
 }
 
-// DecodeResult reads what Encode wrote.
+// DecodeResult decodes a result that was encoded by Result.Encode.
 func DecodeResult(r *wire.Reader) Result {
 	res := Result{
 		Seq: r.Uint(), Version: r.Uint(), Changed: r.Bool(),

@@ -6,8 +6,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// connectionSamples are of level 2: connections and their requests, domains, applications and keys. On a ledger of that level
-// they make sense as a story.
+// connectionSamples are the level 2 samples for connections, connection requests, domains, applications and signing
+// keys. Applied in order to a ledger at that level, they form a valid scenario.
 var connectionSamples = []command.Payload{
 	&command.CreateOrganization{OrganizationFields: secondAcme},
 	&command.PutApplication{

@@ -11,7 +11,7 @@ var importedFields = command.UserFields{
 	Attributes: `{"userName":"kim@acme.example"}`,
 }
 
-// eighthLevelSamples need level 8, but for the command that raises it.
+// eighthLevelSamples need level 8, except for the command that raises it.
 var eighthLevelSamples = []command.Payload{
 	&command.RaiseLevel{Level: command.EighthLevel},
 	&command.PutApplication{ID: "application-1", ApplicationFields: directory.ApplicationFields{

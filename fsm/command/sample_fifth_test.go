@@ -5,7 +5,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-// fifthLevelSamples need level 5, but for the command that raises it.
+// fifthLevelSamples need level 5, except for the command that raises it.
 var fifthLevelSamples = []command.Payload{
 	&command.RaiseLevel{Level: command.FifthLevel},
 	&command.CreateKey{ID: "key-1", Hash: hash(50), KeyFields: directory.KeyFields{

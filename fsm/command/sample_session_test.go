@@ -6,8 +6,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// sessionSamples are of level 2: sessions, sign-in without an identity provider, and messages. With the first samples of the
-// organization, its connection and user before them they make sense as a story, too.
+// sessionSamples are the level 2 samples for sessions, local sign-in and outbox messages. They form a valid scenario
+// when applied after the level 1 samples that create the organization, its connection and its user.
 var sessionSamples = []command.Payload{
 	&command.RaiseLevel{Level: 2},
 	&command.PutConnection{

@@ -6,7 +6,7 @@ import (
 	"domicile/internal/seal"
 )
 
-// sixthLevelConnections are a connection with a name, and a request that changes one thing about it and leaves the rest as it is.
+// sixthLevelConnections contains a named connection, and a request that changes only the connection's name.
 var sixthLevelConnections = []command.Payload{
 	&command.PutConnection{
 		ID: "connection-6", Issuer: "https://six.example", ClientID: "client", ClientSecret: seal.Sealed("sealed"), Enabled: true,

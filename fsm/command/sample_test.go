@@ -10,8 +10,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// firstLevelSamples is the order in which the samples make sense as one story: the golden replay of package fsm applies them so.
-// All of it is released.
+// firstLevelSamples are the level 1 samples, in the order in which package fsm's golden replay applies them. All of
+// them are released.
 var firstLevelSamples = []command.Payload{
 	&command.RaiseLevel{Level: 1},
 	&command.CreateOrganization{OrganizationFields: command.OrganizationFields{
@@ -105,7 +105,7 @@ var firstLevelSamples = []command.Payload{
 	&command.DeleteOrganization{},
 }
 
-// start is the leader's first stamp of the story.
+// start is the leader's timestamp at the beginning of each scenario.
 const start = directory.Time(1_700_000_000_000_000)
 
 func hash(seed byte) directory.Hash { return directory.Hash(bytes.Repeat([]byte{seed}, 32)) }
@@ -117,12 +117,12 @@ func sampleNote() *directory.SyncNote {
 	}
 }
 
-// samples are those of every level.
+// samples returns the samples of all levels.
 func samples() []command.Payload {
 	return slices.Concat(firstLevelSamples, sessionSamples, connectionSamples, thirdLevelSamples, fourthLevelSamples, fifthLevelSamples, sixthLevelSamples, seventhLevelSamples, eighthLevelSamples, ninthLevelSamples, tenthLevelSamples)
 }
 
-// sampleNumber counts the samples of p's kind up to p.
+// sampleNumber returns the 1-based position of p among the samples of its kind.
 func sampleNumber(p command.Payload) int {
 	n := 1
 	for _, other := range samples() {
@@ -136,7 +136,7 @@ func sampleNumber(p command.Payload) int {
 	return n
 }
 
-// sampleName is the name of the kind, for the second and further samples of a kind with a number.
+// sampleName returns the name of p's kind. From the second sample of a kind on, a number is appended.
 func sampleName(p command.Payload) string {
 	if n := sampleNumber(p); n > 1 {
 		return fmt.Sprintf("%s_%d", p.Kind(), n)

@@ -5,7 +5,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-// thirdLevelSamples need level 3, but for the command that raises it.
+// thirdLevelSamples need level 3, except for the command that raises it.
 var thirdLevelSamples = []command.Payload{
 	&command.RaiseLevel{Level: command.ThirdLevel},
 	&command.PutApplication{

@@ -6,8 +6,8 @@ import (
 	"domicile/fsm/wire"
 )
 
-// Levels from which on a ledger takes what came with them; services ask View.Level. New kinds, fields and rules
-// need one that is not released yet: what a released level has never changes.
+// The levels of the ledger. A feature is available from the level that introduced it, which services check with
+// View.Level. A released level never changes, so new kinds, fields and rules need an unreleased level.
 const (
 	FirstLevel  = wire.FirstLevel
 	SecondLevel = wire.SecondLevel
@@ -22,18 +22,18 @@ const (
 	TenthLevel   = wire.TenthLevel
 )
 
-// MaxLevel is the newest level that this binary can apply. A node stops at an entry or snapshot above it.
+// MaxLevel is the highest level that this binary can apply. A node halts on an entry or snapshot with a higher level.
 const MaxLevel = TenthLevel
 
-// kindInfo describes one kind.
+// kindInfo describes a command kind.
 type kindInfo struct {
-	name    string             // in logs and metrics
-	level   uint64             // at which it came
+	name    string             // used in logs and metrics
+	level   uint64             // level that introduced the kind
 	revokes func(Payload) bool // see Command.RevokesAccess
-	payload func() Payload     // makes an empty one for decoding
+	payload func() Payload     // returns an empty payload to decode into
 }
 
-// newPayload makes an empty payload of a type.
+// newPayload returns an empty payload of type *T.
 func newPayload[T any, P interface {
 	*T
 	Payload
@@ -41,13 +41,13 @@ func newPayload[T any, P interface {
 	return P(new(T))
 }
 
-// table has one row per kind; a kind without a row is unknown.
+// table has one row per kind. A kind without a row is unknown.
 var table = [...]kindInfo{
 	KindRaiseLevel:              {"raise_level", wire.FirstLevel, never, newPayload[RaiseLevel]},
 	KindCreateOrganization:      {"create_organization", wire.FirstLevel, never, newPayload[CreateOrganization]},
-	KindUpdateOrganization:      {"update_organization", wire.FirstLevel, always, newPayload[UpdateOrganization]}, // paused, another plan, stricter sign-in
+	KindUpdateOrganization:      {"update_organization", wire.FirstLevel, always, newPayload[UpdateOrganization]}, // may pause SCIM, change the plan or restrict sign-in
 	KindDeleteOrganization:      {"delete_organization", wire.FirstLevel, always, newPayload[DeleteOrganization]},
-	KindCreateToken:             {"create_token", wire.FirstLevel, always, newPayload[CreateToken]}, // it may replace the only one
+	KindCreateToken:             {"create_token", wire.FirstLevel, always, newPayload[CreateToken]}, // may replace existing tokens
 	KindRevokeToken:             {"revoke_token", wire.FirstLevel, always, newPayload[RevokeToken]},
 	KindPutConnection:           {"put_connection", wire.FirstLevel, always, newPayload[PutConnection]},
 	KindDeleteConnection:        {"delete_connection", wire.FirstLevel, always, newPayload[DeleteConnection]},
@@ -59,7 +59,7 @@ var table = [...]kindInfo{
 	KindDeleteGroup:             {"delete_group", wire.FirstLevel, always, newPayload[DeleteGroup]},
 	KindOpenSession:             {"open_session", wire.FirstLevel, never, newPayload[OpenSession]},
 	KindCloseSession:            {"close_session", wire.FirstLevel, always, newPayload[CloseSession]},
-	KindPutSettings:             {"put_settings", wire.FirstLevel, always, newPayload[PutSettings]}, // the plans' features
+	KindPutSettings:             {"put_settings", wire.FirstLevel, always, newPayload[PutSettings]}, // may remove features from plans
 	KindCreateSCIMClient:        {"create_client", wire.FirstLevel, never, newPayload[CreateSCIMClient]},
 	KindDeleteSCIMClient:        {"delete_client", wire.FirstLevel, always, newPayload[DeleteSCIMClient]},
 	KindTouchTokens:             {"touch_tokens", wire.FirstLevel, never, newPayload[TouchTokens]},
@@ -73,7 +73,7 @@ var table = [...]kindInfo{
 	KindConvertUsers:            {"convert_users", wire.FirstLevel, always, newPayload[ConvertUsers]},
 	KindRenameUsers:             {"rename_users", wire.FirstLevel, never, newPayload[RenameUsers]},
 	KindPutConnectionRequest:    {"put_request", wire.SecondLevel, never, newPayload[PutConnectionRequest]},
-	KindStepConnectionRequest:   {"step_request", wire.SecondLevel, always, newPayload[StepConnectionRequest]}, // it may disable a connection or replace its settings
+	KindStepConnectionRequest:   {"step_request", wire.SecondLevel, always, newPayload[StepConnectionRequest]}, // may disable a connection or replace its settings
 	KindDeleteConnectionRequest: {"delete_request", wire.SecondLevel, never, newPayload[DeleteConnectionRequest]},
 	KindPutDomain:               {"put_domain", wire.SecondLevel, never, newPayload[PutDomain]},
 	KindCheckDomain:             {"look_domain", wire.SecondLevel, never, newPayload[CheckDomain]},
@@ -83,7 +83,7 @@ var table = [...]kindInfo{
 	KindCountAttempt:            {"count_attempt", wire.SecondLevel, never, newPayload[CountAttempt]},
 	KindPutPasskey:              {"put_passkey", wire.SecondLevel, never, newPayload[PutPasskey]},
 	KindDeletePasskey:           {"delete_passkey", wire.SecondLevel, always, newPayload[DeletePasskey]},
-	KindPutRecovery:             {"put_recovery", wire.SecondLevel, always, newPayload[PutRecovery]}, // the codes before end
+	KindPutRecovery:             {"put_recovery", wire.SecondLevel, always, newPayload[PutRecovery]}, // invalidates the old codes
 	KindOpenLocalSession:        {"open_local_session", wire.SecondLevel, never, newPayload[OpenLocalSession]},
 	KindDeleteLink:              {"delete_link", wire.SecondLevel, always, newPayload[DeleteLink]},
 	KindPutProvider:             {"put_provider", wire.SecondLevel, never, newPayload[PutProvider]},
@@ -102,40 +102,40 @@ var table = [...]kindInfo{
 	KindDeleteRole:              {"delete_role", wire.FourthLevel, never, newPayload[DeleteRole]},
 	KindPutTeam:                 {"put_team", wire.FourthLevel, never, newPayload[PutTeam]},
 	KindDeleteTeam:              {"delete_team", wire.FourthLevel, always, newPayload[DeleteTeam]},
-	KindChangeGrants:            {"change_grants", wire.FourthLevel, always, newPayload[ChangeGrants]}, // an override may be one down
+	KindChangeGrants:            {"change_grants", wire.FourthLevel, always, newPayload[ChangeGrants]}, // an override may lower a role
 	KindPutAccess:               {"put_access", wire.FourthLevel, always, newPayload[PutAccess]},
 	KindRestoreLoss:             {"restore_loss", wire.FourthLevel, never, newPayload[RestoreLoss]},
 	KindEndRestored:             {"end_restored", wire.FourthLevel, always, newPayload[EndRestored]},
 	KindSendInvitation:          {"send_invitation", wire.FourthLevel, never, newPayload[SendInvitation]},
-	KindPutPhone:                {"put_phone", wire.FourthLevel, always, newPayload[PutPhone]}, // applications may trust the number before
+	KindPutPhone:                {"put_phone", wire.FourthLevel, always, newPayload[PutPhone]}, // applications may trust the old number
 	KindConfirmPhone:            {"confirm_phone", wire.FourthLevel, never, newPayload[ConfirmPhone]},
-	KindMoveRoot:                {"move_root", wire.FourthLevel, always, newPayload[MoveRoot]}, // the root user's sessions end
+	KindMoveRoot:                {"move_root", wire.FourthLevel, always, newPayload[MoveRoot]}, // ends the root user's sessions
 	KindStepProvisioning:        {"step_scim", wire.FourthLevel, disablesSCIM, newPayload[StepProvisioning]},
 	KindCreateKey:               {"create_key", wire.FifthLevel, never, newPayload[CreateKey]},
 	KindOpenKey:                 {"open_key", wire.FifthLevel, never, newPayload[OpenKey]},
 	KindDeleteKey:               {"delete_key", wire.FifthLevel, always, newPayload[DeleteKey]},
 	KindNoteBackup:              {"note_backup", wire.FifthLevel, never, newPayload[NoteBackup]},
-	KindMoveUser:                {"move_user", wire.FifthLevel, always, newPayload[MoveUser]}, // the address before signs in no more
+	KindMoveUser:                {"move_user", wire.FifthLevel, always, newPayload[MoveUser]}, // the old address can no longer sign in
 	KindPutWebhook:              {"put_webhook", wire.FifthLevel, never, newPayload[PutWebhook]},
 	KindDeleteWebhook:           {"delete_webhook", wire.FifthLevel, never, newPayload[DeleteWebhook]},
 	KindAckWebhook:              {"ack_webhook", wire.FifthLevel, never, newPayload[AckWebhook]},
 	KindNoteNodes:               {"note_nodes", wire.SixthLevel, never, newPayload[NoteNodes]},
-	KindRemoveNode:              {"remove_node", wire.SixthLevel, always, newPayload[RemoveNode]}, // its certificate opens nothing any more
+	KindRemoveNode:              {"remove_node", wire.SixthLevel, always, newPayload[RemoveNode]}, // the node's certificate is no longer accepted
 	KindAllowNode:               {"allow_node", wire.SixthLevel, never, newPayload[AllowNode]},
 	KindEndQuiet:                {"end_quiet", wire.SixthLevel, never, newPayload[EndQuiet]},
 	KindStepMove:                {"step_move", wire.SeventhLevel, always, newPayload[StepMove]},
 	KindNoteArchive:             {"note_archive", wire.SeventhLevel, never, newPayload[NoteArchive]},
 	KindStagePart:               {"stage_part", wire.SeventhLevel, never, newPayload[StagePart]},
 	KindDropParts:               {"drop_parts", wire.SeventhLevel, never, newPayload[DropParts]},
-	KindArrive:                  {"arrive", wire.SeventhLevel, always, newPayload[Arrive]}, // keys that it left here before end
+	KindArrive:                  {"arrive", wire.SeventhLevel, always, newPayload[Arrive]}, // revokes keys left over from an earlier stay
 	KindReseal:                  {"reseal", wire.SeventhLevel, never, newPayload[Reseal]},
-	KindPutReferences:           {"put_references", wire.EighthLevel, always, newPayload[PutReferences]}, // applications may trust the one before
-	KindRotateRefresh:           {"rotate_refresh", wire.EighthLevel, never, newPayload[RotateRefresh]},  // only the ledger judges these tokens
+	KindPutReferences:           {"put_references", wire.EighthLevel, always, newPayload[PutReferences]}, // applications may trust the old ID
+	KindRotateRefresh:           {"rotate_refresh", wire.EighthLevel, never, newPayload[RotateRefresh]},  // these tokens are validated only by the ledger
 	KindPutBrand:                {"put_brand", wire.EighthLevel, never, newPayload[PutBrand]},
 
-	KindImport:      {"import", wire.EighthLevel, always, newPayload[Import]}, // as some of its steps
+	KindImport:      {"import", wire.EighthLevel, always, newPayload[Import]}, // some steps may revoke access
 	KindPutSCIMID:   {"put_scim_id", wire.EighthLevel, never, newPayload[PutSCIMID]},
-	KindPutSCIMPath: {"put_scim_path", wire.EighthLevel, always, newPayload[PutSCIMPath]}, // the path before is served no more
+	KindPutSCIMPath: {"put_scim_path", wire.EighthLevel, always, newPayload[PutSCIMPath]}, // the old path is no longer served
 	KindPutLink:     {"put_link", wire.EighthLevel, never, newPayload[PutLink]},
 
 	KindKeepNode: {"keep_node", wire.NinthLevel, never, newPayload[KeepNode]},
@@ -143,7 +143,7 @@ var table = [...]kindInfo{
 	KindFreezeOrganization: {"freeze_organization", wire.TenthLevel, never, newPayload[FreezeOrganization]},
 }
 
-// Kinds lists every known kind.
+// Kinds returns all known kinds.
 func Kinds() []Kind {
 	var kinds []Kind
 	for kind := range table {
@@ -154,10 +154,10 @@ func Kinds() []Kind {
 	return kinds
 }
 
-// Level returns the level at which the kind came.
+// Level returns the level that introduced the kind.
 func (k Kind) Level() uint64 { return table[k].level }
 
-// String names the kind for logs and metric labels.
+// String returns the kind's name, as used in logs and metric labels.
 func (k Kind) String() string {
 	if int(k) < len(table) && table[k].payload != nil {
 		return table[k].name

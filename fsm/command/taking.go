@@ -2,14 +2,16 @@ package command
 
 import "domicile/fsm/directory"
 
-// RevokesAccess reports whether a command may end an access that somebody has: a session, a token, a connection, a membership. Its
-// answer then waits until no node can grant that access any more; other answers wait for nobody.
+// RevokesAccess reports whether the command may revoke access, for example by removing a session, token, connection or
+// membership. Such a command is acknowledged only when no node can grant that access anymore. Other commands do not
+// wait for this.
 func (c *Command) RevokesAccess() bool { return table[c.Payload.Kind()].revokes(c.Payload) }
 
 func always(Payload) bool { return true }
 func never(Payload) bool  { return false }
 
-// deactivatesOrAdopts includes a takeover, which may end links and their sessions.
+// deactivatesOrAdopts reports whether a ReplaceUser deactivates the user or hands the user over to the identity
+// provider. The latter may remove links and end their sessions.
 func deactivatesOrAdopts(p Payload) bool { return !p.(*ReplaceUser).Active || p.(*ReplaceUser).Adopt }
 
 func disablesSCIM(p Payload) bool { return p.(*StepProvisioning).To == directory.SCIMOff }

@@ -8,7 +8,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// nonRevokingKinds are the kinds that never end an access that somebody has. A new kind belongs here, or takes something by its row in table.go.
+// nonRevokingKinds lists the kinds that never revoke access. A new kind must either be listed here or be marked as
+// revoking in table.go.
 var nonRevokingKinds = []command.Kind{
 	command.KindRaiseLevel, command.KindCreateOrganization, command.KindCreateUser, command.KindCreateGroup, command.KindOpenSession,
 	command.KindCreateSCIMClient, command.KindTouchTokens, command.KindPutSchema, command.KindDeleteSchema, command.KindStageMembers,
@@ -32,7 +33,7 @@ func TestCommand_RevokesAccess(t *testing.T) {
 		c := sampleCommand(p)
 		revokes[p.Kind()] = revokes[p.Kind()] || c.RevokesAccess()
 	}
-	revokes[command.KindReplaceUser] = true // the sample is active, see below
+	revokes[command.KindReplaceUser] = true // deactivation is tested below
 	for _, kind := range command.Kinds() {
 		if revokes[kind] == slices.Contains(nonRevokingKinds, kind) {
 			t.Errorf("%s: takes away is %t; say in table.go whether it may end an access", kind, revokes[kind])

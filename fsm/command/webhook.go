@@ -6,11 +6,11 @@ import (
 	"domicile/fsm/wire"
 )
 
-// PutWebhook adds a webhook to the header's organization, or to the region where the header names none, or changes the one at a version. A new
-// one gets what comes after it; From lets one go on from another place.
+// PutWebhook creates or updates a webhook of the organization, or of the region if the command has no organization. A
+// new webhook receives only later events. If Moves is set, delivery continues from the position From instead.
 type PutWebhook struct {
 	ID            directory.WebhookID
-	ExpectVersion uint64 // 0: it is new
+	ExpectVersion uint64 // 0 if the webhook must not exist yet
 	directory.WebhookFields
 	Secret   []byte
 	Previous []byte
@@ -29,20 +29,21 @@ func (p *PutWebhook) fields(f wire.Fields) {
 	record.EventPosition(f, &p.From)
 }
 
-// DeleteWebhook removes a webhook of the header's organization, or of the region.
+// DeleteWebhook deletes a webhook of the organization or the region.
 type DeleteWebhook struct{ ID directory.WebhookID }
 
 func (*DeleteWebhook) Kind() Kind             { return KindDeleteWebhook }
 func (p *DeleteWebhook) fields(f wire.Fields) { wire.Text(f, &p.ID) }
 
-// AckWebhook notes how far a webhook has come. It is passed over if somebody let the webhook go on from another place meanwhile.
+// AckWebhook records a webhook's delivery progress. It is a no-op if the webhook's cursor is no longer at Before, for
+// example because a caller has moved it.
 type AckWebhook struct {
 	ID      directory.WebhookID
-	Before  directory.EventPosition // where it was
+	Before  directory.EventPosition // the cursor before these deliveries
 	Cursor  directory.EventPosition
 	Failing directory.Time
 	Tries   []directory.Delivery
-	Resume  directory.Time // nothing is sent before: the receiver asked for that
+	Resume  directory.Time // the receiver asked for no deliveries before this time
 }
 
 func (*AckWebhook) Kind() Kind { return KindAckWebhook }

@@ -1,2 +1,2 @@
-// Package dedup keeps the results of commands for as long as somebody may ask again. It never applies anything.
+// Package dedup stores the results of commands for as long as their requests can be retried. It never applies commands.
 package dedup

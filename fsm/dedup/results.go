@@ -6,29 +6,29 @@ import (
 	"domicile/fsm/directory"
 )
 
-// Result is the result of a command that was applied, kept until its deadline has passed so that a retry of the same
+// Result is the result of an applied command. It is kept until its deadline has passed, so that a retry of the same
 // request finds it.
 type Result struct {
 	ID       [16]byte
 	Deadline directory.Time
-	Result   string // as command.Result encodes itself
+	Result   string // an encoded command.Result
 }
 
-// Results remembers results in the order of application. Old rows leave at the head; rows are never changed, so a view
-// may share the array.
+// Results is a queue of results in the order in which their commands were applied. Old rows are removed from the head.
+// Rows are never modified, so a view can share the underlying array.
 type Results struct {
 	rows  []Result
-	first int              // how many rows have left since the beginning
-	index map[[16]byte]int // id → position counted from the beginning; the writer's only
-	peak  int              // the most rows since index was made, which is as large ever since; the writer's only
+	first int              // total number of rows removed from the head
+	index map[[16]byte]int // position by request ID, including removed rows; used only by the writer
+	peak  int              // peak row count since index was allocated (maps never shrink); used only by the writer
 }
 
-// Freeze returns a copy for a view: its rows stay as they are while the writer appends.
+// Freeze returns a read-only copy for a view. The rows of the copy do not change when the writer appends.
 func (l *Results) Freeze() Results {
 	return Results{rows: l.rows[:len(l.rows):len(l.rows)], first: l.first}
 }
 
-// Find finds the result of a request.
+// Find returns the result of the request with the given ID.
 func (l *Results) Find(id [16]byte) (Result, bool) {
 	index, ok := l.index[id]
 	if !ok {
@@ -37,7 +37,7 @@ func (l *Results) Find(id [16]byte) (Result, bool) {
 	return l.rows[index-l.first], true
 }
 
-// Add remembers a result.
+// Add appends a result to the queue.
 func (l *Results) Add(row Result) {
 	if l.index == nil {
 		l.index = make(map[[16]byte]int)
@@ -47,7 +47,8 @@ func (l *Results) Add(row Result) {
 	l.peak = max(l.peak, len(l.rows))
 }
 
-// DropExpired drops rows from the head while their deadline is before now, at most limit of them.
+// DropExpired removes up to limit rows from the head of the queue. It stops at the first row whose deadline has not
+// passed.
 func (l *Results) DropExpired(now directory.Time, limit int) {
 	n := 0
 	for n < len(l.rows) && n < limit && l.rows[n].Deadline < now {
@@ -61,10 +62,10 @@ func (l *Results) DropExpired(now directory.Time, limit int) {
 	}
 }
 
-// All returns what is remembered, in the order of application.
+// All returns the stored results in the order in which their commands were applied.
 func (l *Results) All() []Result { return l.rows }
 
-// shrink gives back the memory of a burst that has passed.
+// shrink releases the memory that was allocated during a burst of commands.
 func (l *Results) shrink() {
 	l.rows = slices.Clone(l.rows)
 	l.index = make(map[[16]byte]int, len(l.rows))

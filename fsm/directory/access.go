@@ -5,15 +5,15 @@ import (
 	"slices"
 )
 
-// Access is what somebody may do, as it follows from the facts at one moment.
+// Access holds a user's roles and teams at one point in time, as derived from the stored facts.
 type Access struct {
-	Role    RoleID       // the highest of the ranked ones; empty: none, because the person is deactivated
-	Roles   []RoleID     // that the operator added, by id
-	Teams   []TeamAccess // as they were found: by groups, oldest first, then by hand
-	Reasons []Reason     // of the roles
+	Role    RoleID       // highest ranked role; empty if the user is deactivated
+	Roles   []RoleID     // custom roles, sorted by ID
+	Teams   []TeamAccess // teams from groups (oldest group first), then manually granted teams
+	Reasons []Reason     // why the user has Role and Roles
 }
 
-// TeamAccess is somebody's place in a team.
+// TeamAccess is a user's membership in a team.
 type TeamAccess struct {
 	ID      TeamID
 	Name    string
@@ -21,34 +21,34 @@ type TeamAccess struct {
 	Reasons []Reason
 }
 
-// ReasonKind says which kind of fact gives an access.
+// ReasonKind identifies the kind of fact that gives a user access.
 type ReasonKind string
 
 // The kinds of reasons.
 const (
-	ReasonRoot     ReasonKind = "root"     // is the root user
-	ReasonDefault  ReasonKind = "default"  // has what everybody has
-	ReasonGroup    ReasonKind = "group"    // is in a group that leads there
-	ReasonGrant    ReasonKind = "grant"    // was given it by hand
-	ReasonOverride ReasonKind = "override" // has another role in the team, by hand
+	ReasonRoot     ReasonKind = "root"     // the user is the root user
+	ReasonDefault  ReasonKind = "default"  // every user has the default role
+	ReasonGroup    ReasonKind = "group"    // the user is in a group that is mapped to the role or team
+	ReasonGrant    ReasonKind = "grant"    // the role or team was granted manually
+	ReasonOverride ReasonKind = "override" // the user's role in the team was overridden manually
 )
 
-// Reason is one fact that gives somebody an access.
+// Reason is one fact that gives a user a role or a team membership.
 type Reason struct {
 	Kind       ReasonKind
 	Role       RoleID
-	Membership Membership // with ReasonGroup
-	Grant      *Grant     // with ReasonGrant and ReasonOverride
+	Membership Membership // set for ReasonGroup
+	Grant      *Grant     // set for ReasonGrant and ReasonOverride
 }
 
-// Membership is somebody's direct place in a group.
+// Membership is a user's direct membership in a group.
 type Membership struct {
 	Group    *Group
-	Since    uint32 // Unix seconds; 0: not known
-	Restored uint64 // the loss from which an owner restored it; 0: the identity provider says so
+	Since    uint32 // Unix time in seconds; 0 if unknown
+	Restored uint64 // seq of the loss that an owner restored it from; 0 if it comes from the identity provider
 }
 
-// Facts are those of one organization that Derive looks at.
+// Facts provides the data of one organization that Derive reads.
 type Facts interface {
 	MembershipsOf(user Number) iter.Seq[Membership]
 	GrantsOf(user Number) iter.Seq[*Grant]
@@ -56,16 +56,16 @@ type Facts interface {
 	GroupOfTeam(id TeamID) (*Group, bool)
 }
 
-// Derive returns what a person may do. It is the one place that knows: tokens, lists, previews and explanations ask it. Reasons come in
-// the order in which they were found: groups, then grants.
+// Derive computes a user's roles and teams. It is the only implementation of this logic, and is used for tokens, lists,
+// previews and explanations. Reasons from groups come before reasons from grants.
 func Derive(rules *Rules, facts Facts, user *User, now Time) Access {
 	return new(Deriver).Derive(rules, facts, user, now)
 }
 
-// Deriver is memory in which one person after the other is derived.
+// Deriver derives the access of many users in sequence and reuses its memory between calls.
 type Deriver struct{ builder accessBuilder }
 
-// Derive is the function of this name. What it returns is valid until the next call.
+// Derive is like the package-level Derive, but its result is valid only until the next call.
 func (d *Deriver) Derive(rules *Rules, facts Facts, user *User, now Time) Access {
 	if !user.Active {
 		return Access{}
@@ -92,13 +92,13 @@ func (d *Deriver) Derive(rules *Rules, facts Facts, user *User, now Time) Access
 	return a.finish()
 }
 
-// accessBuilder is an Access on its way.
+// accessBuilder accumulates an Access.
 type accessBuilder struct {
 	rules *Rules
 	facts Facts
 	Access
 	overrides []*Grant
-	reasonBuf []Reason // room for the first reason of each team, so that most people take few allocations
+	reasonBuf []Reason // backing array for the first reason of each team, to reduce allocations
 }
 
 func (a *accessBuilder) addRole(reason Reason) {
@@ -125,7 +125,8 @@ func (a *accessBuilder) addTeam(id TeamID, name string, reason Reason) {
 	a.Teams = append(a.Teams, TeamAccess{ID: id, Name: name, Role: reason.Role, Reasons: a.reasonBuf[n : n+1 : n+1]})
 }
 
-// addStoredTeam adds a place in a team that is kept. While a group makes it, it has the group's name.
+// addStoredTeam adds a membership in a stored team. While the team is also a group's automatic team, it uses the
+// group's name.
 func (a *accessBuilder) addStoredTeam(id TeamID, reason Reason) {
 	team, ok := a.facts.StoredTeam(id)
 	if !ok {
@@ -138,7 +139,7 @@ func (a *accessBuilder) addStoredTeam(id TeamID, reason Reason) {
 	a.addTeam(id, name, reason)
 }
 
-// addGroup adds what a group of the identity provider's leads to.
+// addGroup adds the roles and teams that a group is mapped to.
 func (a *accessBuilder) addGroup(m Membership) {
 	targets := a.rules.TargetsOf(m.Group)
 	for _, role := range targets.Roles {
@@ -154,7 +155,7 @@ func (a *accessBuilder) addGroup(m Membership) {
 	}
 }
 
-// addGrant adds what was given by hand. Overrides wait until all sources of a team are known.
+// addGrant adds a manual grant. Overrides are deferred until all sources of a team membership are known.
 func (a *accessBuilder) addGrant(g *Grant) {
 	switch {
 	case g.Team == "":

@@ -6,79 +6,80 @@ import (
 	"strings"
 )
 
-// AccessMode says how the identity provider's groups lead to teams. Numbers are append-only.
+// AccessMode determines how the identity provider's groups are mapped to teams. The values are stored and must not be
+// renumbered.
 type AccessMode uint8
 
 const (
-	// AccessAuto makes a team of each group that passes the filter. It is the mode of organizations that name none.
+	// AccessAuto creates a team for each group that matches the filter. It is the default mode.
 	AccessAuto AccessMode = 0
-	// AccessManual leads groups to teams that are there already.
+	// AccessManual maps groups to existing teams.
 	AccessManual AccessMode = 1
 )
 
 var accessModeNames = [...]string{"auto", "manual"}
 
-// Valid reports whether m is one of the modes.
+// Valid reports whether m is a known mode.
 func (m AccessMode) Valid() bool { return int(m) < len(accessModeNames) }
 
-// String names the mode as the API does.
+// String returns the mode's name in the API.
 func (m AccessMode) String() string { return nameOf(m, accessModeNames[:]) }
 
-// ParseAccessMode reads what String gives.
+// ParseAccessMode is the inverse of AccessMode.String.
 func ParseAccessMode(name string) (AccessMode, error) {
 	i := slices.Index(accessModeNames[:], name)
 	if i < 0 {
 		return 0, Errorf(KindInvalid, "mode", "mode must be auto or manual")
 	}
-	return AccessMode(i), nil //nolint:gosec // a small index
+	return AccessMode(i), nil
 }
 
-// AccessSettings is what an organization chose about teams and roles. Each mode has rules of its own, and keeps them while the other
-// one is in force. The zero value is Auto without a filter.
+// AccessSettings holds an organization's settings for teams and roles. Each mode has its own mappings, which are
+// preserved while the other mode is active. The zero value is Auto mode without a filter.
 type AccessSettings struct {
 	Mode         AccessMode
-	Waiting      bool // groups are received and give nothing yet: a first connection that nobody activated
-	OwnerByGroup bool // groups may make people owners
+	Waiting      bool // groups are synced but grant no access yet, because the first connection was not activated
+	OwnerByGroup bool // groups can be mapped to the owner role
 	Auto         AccessRules
 	Manual       AccessRules
 	Guard        Guard
 
 	Actor    string
 	Modified Time
-	Version  uint64 // 0: never chosen
+	Version  uint64 // 0 if the settings were never changed
 }
 
-// AccessRules says what groups lead to in one mode. Groups are named by their Origin.
+// AccessRules holds the group mappings of one mode. Groups are identified by Group.Origin.
 type AccessRules struct {
-	DefaultRole RoleID      // of everybody; empty: member
-	Roles       []GroupRole // groups that lead to a role in the organization
-	Filter      []string    // Auto: folded names of groups, in which * stands for any text; none: every group
-	TeamRole    RoleID      // Auto: of the members that a group brings; empty: member
-	Teams       []GroupTeam // Manual: groups that lead to teams
+	DefaultRole RoleID      // role of every user; empty means member
+	Roles       []GroupRole // mappings from groups to organization roles
+	Filter      []string    // Auto mode: folded group names, with * as a wildcard; empty matches every group
+	TeamRole    RoleID      // Auto mode: team role of a group's members; empty means member
+	Teams       []GroupTeam // Manual mode: mappings from groups to teams
 }
 
-// GroupRole leads a group to a role in the organization.
+// GroupRole maps a group to a role in the organization.
 type GroupRole struct {
 	Group ResourceID
 	Role  RoleID
 }
 
-// GroupTeam leads a group to a team.
+// GroupTeam maps a group to a team.
 type GroupTeam struct {
 	Group ResourceID
 	Team  TeamID
 	Role  RoleID
 }
 
-// Bounds of an organization's access settings.
+// Limits on an organization's access settings.
 const (
-	MaxGroupMappings  = 10_000 // of each kind
+	MaxGroupMappings  = 10_000 // role mappings and team mappings are counted separately
 	MaxFilterNames    = 5000
-	MaxFilterPatterns = 50 // names with a *
-	MaxAccessVersions = 20 // that may be put back
+	MaxFilterPatterns = 50 // filter names that contain a *
+	MaxAccessVersions = 20 // previous versions that can be restored
 )
 
-// ActiveRules returns the rules of the mode in force.
+// ActiveRules returns the group mappings of the active mode.
 func (s *AccessSettings) ActiveRules() *AccessRules {
 	if s.Mode == AccessManual {
 		return &s.Manual
@@ -86,12 +87,12 @@ func (s *AccessSettings) ActiveRules() *AccessRules {
 	return &s.Auto
 }
 
-// MapsToTeam reports whether groups lead to a team in Manual mode, which need not be in force.
+// MapsToTeam reports whether the Manual mode maps any group to the team, even if that mode is not active.
 func (s *AccessSettings) MapsToTeam(team TeamID) bool {
 	return slices.ContainsFunc(s.Manual.Teams, func(m GroupTeam) bool { return m.Team == team })
 }
 
-// ReferencesGroup reports whether rules are about a group, in either mode.
+// ReferencesGroup reports whether a mapping of either mode refers to the group.
 func (s *AccessSettings) ReferencesGroup(group ResourceID) bool {
 	references := func(r *AccessRules) bool {
 		return slices.ContainsFunc(r.Roles, func(m GroupRole) bool { return m.Group == group }) ||
@@ -100,7 +101,7 @@ func (s *AccessSettings) ReferencesGroup(group ResourceID) bool {
 	return references(&s.Auto) || references(&s.Manual)
 }
 
-// Equivalent reports whether two settings choose the same. Actor, time and version do not count.
+// Equivalent reports whether s and other configure the same behavior. It ignores Actor, Modified and Version.
 func (s *AccessSettings) Equivalent(other *AccessSettings) bool {
 	return s.Mode == other.Mode && s.Waiting == other.Waiting && s.OwnerByGroup == other.OwnerByGroup &&
 		s.Guard.WithDefaults() == other.Guard.WithDefaults() && s.Auto.equivalent(&other.Auto) && s.Manual.equivalent(&other.Manual)
@@ -115,7 +116,7 @@ func (r *AccessRules) defaultRole() RoleID { return cmp.Or(r.DefaultRole, RoleMe
 
 func (r *AccessRules) teamRole() RoleID { return cmp.Or(r.TeamRole, RoleMember) }
 
-// Validate checks what a person chose. Which groups, teams and roles there are is for the caller to know.
+// Validate validates the settings. The caller must check that the groups, teams and roles they refer to exist.
 func (s *AccessSettings) Validate() error {
 	if !s.Mode.Valid() {
 		return Errorf(KindInvalid, "mode", "mode must be auto or manual")
@@ -171,7 +172,7 @@ func (r *AccessRules) validateFilter(field string) error {
 	return nil
 }
 
-// FilterSummary is the filter for people, in one line: the first names of a long one.
+// FilterSummary returns the filter as one line for display. A long filter is shortened to its first few names.
 func (r *AccessRules) FilterSummary() string {
 	const maxNames, maxLength = 3, 200
 	text := strings.Join(r.Filter[:min(len(r.Filter), maxNames)], ", ")
@@ -181,7 +182,7 @@ func (r *AccessRules) FilterSummary() string {
 	return Truncate(text, maxLength)
 }
 
-// matchPattern reports whether a folded name is a pattern in which * stands for any text.
+// matchPattern reports whether a folded name matches pattern, in which * matches any sequence of characters.
 func matchPattern(pattern, name string) bool {
 	first, rest, star := strings.Cut(pattern, "*")
 	if !star {
@@ -196,7 +197,7 @@ func matchPattern(pattern, name string) bool {
 		if !more {
 			return strings.HasSuffix(name, part)
 		}
-		i := strings.Index(name, part) // the first place leaves the most for what follows
+		i := strings.Index(name, part) // the earliest match leaves the most input for the rest of the pattern
 		if i < 0 {
 			return false
 		}

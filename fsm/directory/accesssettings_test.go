@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// Settings that differ in anything that a person chooses are not the same: a change of it alone must be kept. A new field needs a sample here.
+// Equivalent must compare every configurable field, or a change to only that field would be lost. Add new fields to the
+// sample below.
 func TestAccessSettings_EquivalentComparesAllFields(t *testing.T) {
 	settings := AccessSettings{
 		Mode: AccessManual, Waiting: true, OwnerByGroup: true, Guard: Guard{People: 3, Percent: 4, Window: 5},

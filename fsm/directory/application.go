@@ -1,50 +1,51 @@
 package directory
 
-// Application is one of the SaaS company's own applications in a region: an OpenID Connect client of ours.
+// Application is one of the SaaS company's own applications. It is an OpenID Connect client of the region.
 type Application struct {
-	ID ApplicationID // its client_id
+	ID ApplicationID // the OAuth client_id
 	ApplicationFields
-	SecretHash   Hash // of the client secret that we issued; zero: a public client, which has PKCE alone
-	PreviousHash Hash // of the secret before, until its rotation is finished; zero: none
+	SecretHash   Hash // hash of the client secret; zero for a public client, which relies on PKCE alone
+	PreviousHash Hash // hash of the previous secret during a rotation; zero otherwise
 	Created      Time
 	Modified     Time
 	Version      uint64
 }
 
-// ApplicationFields is what is chosen about an application. They are those of api.ApplicationFields, in the same order.
+// ApplicationFields holds the configurable fields of an application. They must match api.ApplicationFields, in the same
+// order.
 type ApplicationFields struct {
 	Name           string
-	RedirectURIs   []string // see Registered
-	LogoutURIs     []string // post_logout_redirect_uris (OpenID Connect RP-Initiated Logout §3), likewise
-	BackChannelURI string   // where it is told that a session ended (Back-Channel Logout §2.2); empty: nowhere
-	InitiateURI    string   // where signing in to it begins (initiate_login_uri, OpenID Connect Core §4); empty: nowhere in particular
-	Default        bool     // people who signed in for nothing in particular go there
-	Description    string   // what people read below its name where their applications are listed
-	Algorithm      string   // of its ID tokens and logout tokens: AlgorithmRSA; empty: AlgorithmEC
-	RefreshTokens  bool     // it gets them
-	Attributes     []string // of people, that it gets beside the standard claims
+	RedirectURIs   []string // see IsRegisteredURI
+	LogoutURIs     []string // post_logout_redirect_uris (OpenID Connect RP-Initiated Logout §3), matched like RedirectURIs
+	BackChannelURI string   // notified when a session ends (Back-Channel Logout §2.2); optional
+	InitiateURI    string   // starts a sign-in to the application (initiate_login_uri, OpenID Connect Core §4); optional
+	Default        bool     // users are sent here if they sign in without a target application
+	Description    string   // displayed below the name in a user's list of applications
+	Algorithm      string   // signing algorithm for ID and logout tokens: AlgorithmRSA, or empty for AlgorithmEC
+	RefreshTokens  bool     // whether the application receives refresh tokens
+	Attributes     []string // user attributes that it receives in addition to the standard claims
 }
 
-// The algorithms that applications choose from (RFC 7518 §3.1).
+// Signing algorithms that an application can use (RFC 7518 §3.1).
 const (
 	AlgorithmEC  = "ES256"
 	AlgorithmRSA = "RS256"
 )
 
 const (
-	// MaxApplications bounds the applications of a region.
+	// MaxApplications is the maximum number of applications in a region.
 	MaxApplications = 200
-	// MaxDescription bounds what people read about an application, in bytes.
+	// MaxDescription is the maximum length of the description of an application or role, in bytes.
 	MaxDescription = 300
 )
 
-// IsPublic reports whether the application has no secret.
+// IsPublic reports whether the application is a public client, which has no secret.
 func (a *Application) IsPublic() bool { return a.SecretHash == Hash{} }
 
-// IsRotating reports whether the secret before is still good beside the present one.
+// IsRotating reports whether the previous secret is still valid alongside the current one.
 func (a *Application) IsRotating() bool { return a.PreviousHash != Hash{} }
 
-// KeyUse returns the use of the keys that sign for the application.
+// KeyUse returns the kind of signing key that signs the application's tokens.
 func (a *Application) KeyUse() KeyUse {
 	if a.Algorithm == AlgorithmRSA {
 		return KeyIDTokenRSA
@@ -52,7 +53,7 @@ func (a *Application) KeyUse() KeyUse {
 	return KeyIDToken
 }
 
-// Validate checks the fields that a person chose.
+// Validate validates the application's configurable fields.
 func (a *Application) Validate() error {
 	if err := a.ValidateForLedger(); err != nil {
 		return err
@@ -79,7 +80,8 @@ func (a *Application) Validate() error {
 	return nil
 }
 
-// ValidateForLedger is Validate as the ledger can repeat it: without reading web addresses, which toolchains do differently.
+// ValidateForLedger runs the subset of Validate that is deterministic. It does not parse URLs, because URL parsing
+// differs between Go releases.
 func (a *Application) ValidateForLedger() error {
 	if a.Name == "" || len(a.Name) > maxNameLength {
 		return Errorf(KindInvalid, "name", "%s must have 1 to %d characters", "name", maxNameLength)

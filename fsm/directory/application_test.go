@@ -22,7 +22,7 @@ func TestApplication_Validate(t *testing.T) {
 		change func(*directory.Application)
 		kind   directory.Kind
 		field  string
-		ledger bool // the ledger refuses it, too
+		ledger bool // ValidateForLedger also rejects it
 	}{
 		"no name":           {func(a *directory.Application) { a.Name = "" }, directory.KindInvalid, "name", true},
 		"long name":         {func(a *directory.Application) { a.Name = strings.Repeat("a", 201) }, directory.KindInvalid, "name", true},

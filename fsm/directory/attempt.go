@@ -1,24 +1,24 @@
 package directory
 
-// Attempts bound guessing across all nodes of a region: a key (the hash of what is guessed at) allows a number of tries
-// until it expires.
+// Attempt counters limit guessing across all nodes of a region. Each counter has a key, which is the hash of the target
+// of the guesses, and allows a fixed number of attempts until it expires.
 const (
-	// MaxAttemptLimit bounds the tries that a key may allow.
+	// MaxAttemptLimit is the maximum number of attempts that a counter can allow.
 	MaxAttemptLimit = 100
-	// MaxAttemptTTL bounds for how long tries are counted.
+	// MaxAttemptTTL is the maximum lifetime of a counter.
 	MaxAttemptTTL = day
-	// MaxAttempts bounds the keys that are counted at one time in a region; over it further keys are refused.
+	// MaxAttempts is the maximum number of counters in a region. At the limit, new keys are rejected.
 	MaxAttempts = 100_000
-	// MaxAttemptCounts bounds the keys that one try counts for.
+	// MaxAttemptCounts is the maximum number of counters that a single attempt can increment.
 	MaxAttemptCounts = 4
 )
 
-// Attempt counts the tries of one key.
+// Attempt counts the attempts for one key.
 type Attempt struct {
 	Key     Hash
 	Tries   int
 	Expires Time
 }
 
-// Expired reports whether the count is over at now.
+// Expired reports whether the counter has expired at now.
 func (a *Attempt) Expired(now Time) bool { return now >= a.Expires }

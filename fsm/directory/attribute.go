@@ -7,10 +7,10 @@ import (
 	"strings"
 )
 
-// standardAttribute is an attribute of people that SCIM defines, by the name that applications know.
+// standardAttribute maps the name under which applications see a user attribute to the standard SCIM attribute.
 type standardAttribute struct {
 	name string
-	path []string // in a user's document
+	path []string // path in the user's SCIM document
 }
 
 const enterpriseUser = "urn:ietf:params:scim:schemas:extension:enterprise:2.0:User"
@@ -28,7 +28,8 @@ var standardAttributes = []standardAttribute{
 	{"manager", []string{enterpriseUser, "manager", "value"}},
 }
 
-// StandardAttributes names the attributes that every organization has. Those of its own schemas are called URN:name.
+// StandardAttributes returns the names of the attributes that every organization has. Attributes from an organization's
+// extension schemas are named URN:name instead.
 func StandardAttributes() []string {
 	names := make([]string, len(standardAttributes))
 	for i, a := range standardAttributes {
@@ -37,17 +38,19 @@ func StandardAttributes() []string {
 	return names
 }
 
-// ProfileAttributes are the standard claims among them, which every application gets with the scope profile (OpenID Connect Core §5.4).
+// ProfileAttributes lists the attributes that are standard claims. Every application receives them with the profile
+// scope (OpenID Connect Core §5.4).
 var ProfileAttributes = []string{"given_name", "family_name", "locale", "zoneinfo"}
 
 const (
-	// CustomAttributes stands in a list for all attributes of an organization's own schemas.
+	// CustomAttributes is a list entry that matches all attributes from an organization's extension schemas.
 	CustomAttributes = "custom"
-	// MaxAttributes bounds a list of attributes.
+	// MaxAttributes is the maximum length of an attribute list.
 	MaxAttributes = 100
 )
 
-// ValidateAttributes checks a list of attributes. It need not be known whose schema one is of.
+// ValidateAttributes validates a list of attribute names. It does not check that the extension schemas they refer to
+// exist.
 func ValidateAttributes(field string, names []string) error {
 	if len(names) > MaxAttributes {
 		return Errorf(KindTooLarge, field, "at most %d attributes", MaxAttributes)
@@ -62,22 +65,23 @@ func ValidateAttributes(field string, names []string) error {
 	return nil
 }
 
-// ListsAttribute reports whether a list names an attribute. Letter case does not matter, as in SCIM.
+// ListsAttribute reports whether list includes the named attribute. Names are case-insensitive, as in SCIM.
 func ListsAttribute(list []string, name string) bool {
 	return slices.ContainsFunc(list, func(listed string) bool {
 		return len(listed) == len(name) && strings.EqualFold(listed, name) || listed == CustomAttributes && strings.Contains(name, ":")
 	})
 }
 
-// AttributesOverlap reports whether a list and an item of another one have an attribute in common.
+// AttributesOverlap reports whether list and item, an entry of another list, match a common attribute.
 func AttributesOverlap(list []string, item string) bool {
 	return ListsAttribute(list, item) || slices.ContainsFunc(list, func(listed string) bool { return ListsAttribute([]string{item}, listed) })
 }
 
-// Attributes are those of a person, as JSON, by name.
+// Attributes maps the names of a user's attributes to their JSON values.
 type Attributes map[string]json.RawMessage
 
-// Disclose returns the attributes of a person that are on somebody's list and that the organization does not withhold; nil: none.
+// Disclose returns the user's attributes that are in list and that the organization does not withhold. It returns nil
+// if there are none.
 func (o *Organization) Disclose(user *User, list []string) (disclosed Attributes) {
 	if len(list) == 0 {
 		return nil
@@ -93,7 +97,7 @@ func (o *Organization) Disclose(user *User, list []string) (disclosed Attributes
 	return disclosed
 }
 
-// AllAttributes iterates over the names and JSON values of the attributes that a person has.
+// AllAttributes returns an iterator over the names and JSON values of the user's attributes.
 func (u *User) AllAttributes() iter.Seq2[string, string] {
 	return func(yield func(string, string) bool) {
 		hasLocale, language := false, ""
@@ -121,13 +125,14 @@ func (u *User) AllAttributes() iter.Seq2[string, string] {
 				}
 			}
 		}
-		if !hasLocale && language != "" { // Entra ID sends only this
+		if !hasLocale && language != "" { // Entra ID sends only preferredLanguage
 			yield("locale", language)
 		}
 	}
 }
 
-// languageTag returns the first language of a JSON string such as "de_DE" or "da, en;q=0.8", as BCP 47 writes it; empty where there is none.
+// languageTag returns the first language in a JSON string such as "de_DE" or "da, en;q=0.8", as a quoted BCP 47 tag. It
+// returns "" if the string contains no language.
 func languageTag(value string) string {
 	tag := strings.TrimLeft(value, `" `)
 	if end := strings.IndexAny(tag, `",;. \`); end >= 0 {
@@ -139,7 +144,7 @@ func languageTag(value string) string {
 	return `"` + strings.ReplaceAll(tag, "_", "-") + `"`
 }
 
-// valueAt returns what a path leads to in a JSON value; empty: nothing.
+// valueAt returns the value at path inside a JSON value, or "" if the path does not exist.
 func valueAt(value string, path []string) string {
 	if len(path) == 0 {
 		return value
@@ -152,7 +157,8 @@ func valueAt(value string, path []string) string {
 	return ""
 }
 
-// jsonMembers iterates over the names and values of a JSON object as documents have it: without spaces, and without escapes in names.
+// jsonMembers returns an iterator over the names and values of a JSON object. The object must be in canonical form,
+// with no white space between tokens and no escapes in names.
 func jsonMembers(object string) iter.Seq2[string, string] {
 	return func(yield func(string, string) bool) {
 		if !strings.HasPrefix(object, "{") {

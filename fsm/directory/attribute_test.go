@@ -53,7 +53,8 @@ func TestDisclose(t *testing.T) {
 	}
 }
 
-// A standard attribute has one name, or withholding it by that one would not do.
+// A standard attribute must have only one valid name. Otherwise it could still be requested by an alias after it was
+// withheld.
 func TestValidateAttributes(t *testing.T) {
 	for name, valid := range map[string]bool{
 		"department": true, "custom": true, "urn:acme:hr:level": true,

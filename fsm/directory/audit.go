@@ -5,35 +5,38 @@ import (
 	"strings"
 )
 
-// AuditRow is one line of the audit log of an organization, or of the region: who did what, when. It names nouns by id; Detail says what
-// changed, Changes from what to what, and neither ever holds a secret.
+// AuditRow is an entry in the audit log of an organization or of the region. It records who did what and when, and
+// refers to resources by ID. Detail describes the change, and Changes holds the old and new values. Neither ever
+// contains a secret.
 type AuditRow struct {
 	Seq     uint64
 	Ordinal uint32
 	At      Time
 	Actor   string
 	Event   string // such as "connection.changed"
-	Subject string // id or name of what it was done to
+	Subject string // ID or name of the affected resource
 	Detail  string
 
-	Organization OrganizationID // in the region's log: that was made or deleted
+	Organization OrganizationID // in the region's log, the organization that was created or deleted
 	Changes      []AuditChange
 	AuditLink
 }
 
-// AuditChange is a value before and after. Both are empty where they are a secret, or were those of somebody who was erased.
+// AuditChange holds the old and new value of a field. Both are empty if the value is a secret or belonged to an erased
+// person.
 type AuditChange struct{ Field, Old, New string }
 
-// Events of the one row that stays of an organization that is gone, for RegionAuditRetention.
+// Events of the last row about a moved or deleted organization. That row is kept for RegionAuditRetention.
 const (
 	AuditOrganizationMoved   = "organization.moved"
 	AuditOrganizationDeleted = "organization.deleted"
 )
 
-// Erased stands for the address of somebody who is gone for good.
+// Erased is the placeholder that replaces the email address of an erased person.
 const Erased = "[erased]"
 
-// PersonalIdentifiers returns whom the row tells something of that has to go with them: the id of the person that it is about, and e-mail addresses.
+// PersonalIdentifiers returns the identifiers of everyone whose erasure affects the row: the ID of the user whose
+// values it records, and any email addresses that it contains.
 func (r *AuditRow) PersonalIdentifiers() (identifiers []string) {
 	add := func(identifier string) {
 		if !slices.Contains(identifiers, identifier) {
@@ -58,7 +61,7 @@ func (r *AuditRow) PersonalIdentifiers() (identifiers []string) {
 
 func isWordSeparator(c rune) bool { return c == ' ' || c == ',' }
 
-// erasableFields are those that may hold an address.
+// erasableFields returns pointers to the fields that may contain an email address.
 func (r *AuditRow) erasableFields() []*string {
 	fields := []*string{&r.Subject, &r.Detail}
 	for i := range r.Changes {
@@ -67,7 +70,9 @@ func (r *AuditRow) erasableFields() []*string {
 	return fields
 }
 
-// Redact returns the row without what it tells of somebody, who is one of its People: the values, if it is about them, or else the address.
+// Redact returns a copy of the row without a person's data. person must be one of the row's PersonalIdentifiers. If it
+// is the ID of the user that the row is about, the old and new values are cleared. If it is an email address, that
+// address is replaced.
 func (r *AuditRow) Redact(person string) *AuditRow {
 	next := *r
 	next.Changes = slices.Clone(r.Changes)
@@ -84,7 +89,8 @@ func (r *AuditRow) Redact(person string) *AuditRow {
 	return &next
 }
 
-// redactWord puts Erased in place of a word. Longer words that have it in them stay: they are the addresses of others.
+// redactWord replaces each occurrence of word with Erased. It matches whole words only, because a longer word that
+// contains it is another person's address.
 func redactWord(text, word string) string {
 	first, rest := text, ""
 	if i := strings.IndexFunc(text, isWordSeparator); i >= 0 {
@@ -96,15 +102,15 @@ func redactWord(text, word string) string {
 	return first + rest
 }
 
-// ActorSetupLink is the actor of changes that a guest makes through a set-up link.
+// ActorSetupLink is the actor recorded for changes that an outside administrator makes through a setup link.
 const ActorSetupLink = "set-up link"
 
-// Bounds of an organization's audit log in memory.
+// Limits on the audit logs in memory.
 const (
-	MaxAuditRows   = 10_000 // about people, and as many about all else
+	MaxAuditRows   = 10_000 // rows about users; the same limit applies to all other rows
 	MaxAuditDetail = 500    // bytes
 
-	MaxRegionAudit       = 20_000 // rows of the region's log about organizations, and as many about all else
+	MaxRegionAudit       = 20_000 // rows about organizations in the region's log; the same limit applies to all other rows
 	RegionAuditRetention = 365 * day
 
 	maxAuditSubject = 320
@@ -112,7 +118,8 @@ const (
 	maxAuditValue   = 400 // bytes
 )
 
-// Truncate returns the row with texts of its own, each within its bound.
+// Truncate returns a copy of the row with its values cut to their limits. The strings are cloned, so that they do not
+// keep larger buffers alive.
 func (r AuditRow) Truncate() *AuditRow {
 	r.Actor = strings.Clone(Truncate(r.Actor, maxSyncName))
 	r.Subject = strings.Clone(Truncate(r.Subject, maxAuditSubject))

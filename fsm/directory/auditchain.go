@@ -8,18 +8,19 @@ import (
 	"strings"
 )
 
-// AuditChain is a part of an audit log whose rows are pruned oldest first. Each has a hash chain of its own, so pruning leaves no gap in it.
+// AuditChain identifies a subset of an audit log whose rows are pruned oldest first. Each subset has its own hash
+// chain, so that pruning never leaves a gap in a chain.
 type AuditChain uint8
 
-// The chains.
+// Audit chains.
 const (
 	ChainOther AuditChain = iota
-	ChainBulk             // rows of which there may be as many as people, or in the region's log as organizations
-	ChainFinal            // in the region's log: the last row of each organization
+	ChainBulk             // rows that scale with the number of users or, in the region's log, of organizations
+	ChainFinal            // in the region's log, the last row of each moved or deleted organization
 	NumAuditChains
 )
 
-// Chain returns the one that a row is in.
+// Chain returns the chain that the row belongs to.
 func (r *AuditRow) Chain() AuditChain {
 	switch {
 	case r.Event == AuditOrganizationDeleted || r.Event == AuditOrganizationMoved:
@@ -30,21 +31,21 @@ func (r *AuditRow) Chain() AuditChain {
 	return ChainOther
 }
 
-// AuditLink ties a row to the one before it.
+// AuditLink links a row to the previous row in its chain.
 type AuditLink struct {
-	Number   uint64 // in its chain, from 1; 0: the row is older than chains
+	Number   uint64 // position in the chain, starting at 1; 0 if the row predates chains
 	Previous Hash
-	Values   []AuditValue // for subject, detail, and the old and new value of each change
+	Values   []AuditValue // one each for Subject, Detail, and the old and new value of each change
 }
 
-// AuditValue stands for a text that may have to be erased. While the text is there, Bytes are its salt. Afterwards they are its digest, from which
-// nobody can guess the text without the salt.
+// AuditValue represents an erasable string in a row's hash. Until the string is erased, Bytes holds its salt.
+// Afterward, Bytes holds its salted digest, from which the string cannot be guessed without the salt.
 type AuditValue struct {
 	Erased bool
 	Bytes  [20]byte
 }
 
-// digest returns what the hash of a row has of a text.
+// digest returns the salted digest that represents text in the row's hash.
 func (v AuditValue) digest(text string) [20]byte {
 	if v.Erased {
 		return v.Bytes
@@ -53,10 +54,11 @@ func (v AuditValue) digest(text string) [20]byte {
 	return [20]byte(sum[:])
 }
 
-// toValidUTF8 returns a text as it is after an export: bytes that are no UTF-8 are replaced.
+// toValidUTF8 replaces invalid UTF-8 bytes in text in the same way as a JSON export does.
 func toValidUTF8(text string) string { return string([]rune(text)) }
 
-// LinkTo links a new row to the last one of its chain; nil: there is none. Its salts follow from a secret that is forgotten.
+// LinkTo links a new row to last, the last row of its chain, which is nil if the chain is empty. The row's salts are
+// derived from secret, which must not be retained.
 func (r *AuditRow) LinkTo(last *AuditRow, secret []byte) {
 	r.AuditLink = AuditLink{Number: 1, Values: make([]AuditValue, len(r.erasableFields()))}
 	if last != nil {
@@ -68,10 +70,11 @@ func (r *AuditRow) LinkTo(last *AuditRow, secret []byte) {
 	}
 }
 
-// IsLinked reports whether a row has all that its hash is made of.
+// IsLinked reports whether the row belongs to a chain and has all the values needed to compute its hash.
 func (r *AuditRow) IsLinked() bool { return r.Number != 0 && len(r.Values) == len(r.erasableFields()) }
 
-// Hash covers a Linked row and all before it in its chain; docs/audit.md has the format.
+// Hash returns a hash that covers the row and all earlier rows in its chain. The row must be linked. See docs/audit.md
+// for the format.
 func (r *AuditRow) Hash() Hash {
 	parts := []string{
 		fmt.Sprintf("%x", r.Previous[:]), strconv.FormatUint(r.Number, 10), FormatPair(r.Seq, r.Ordinal), strconv.FormatInt(int64(r.At), 10),
@@ -90,7 +93,7 @@ func (r *AuditRow) Hash() Hash {
 	return Hash(h.Sum(nil))
 }
 
-// preserveHash gives a row, in which texts were erased, the hash that it had before.
+// preserveHash stores the digests of the strings that were erased from before, so that r has the same hash as before.
 func (r *AuditRow) preserveHash(before *AuditRow) {
 	if !before.IsLinked() {
 		return
@@ -104,7 +107,8 @@ func (r *AuditRow) preserveHash(before *AuditRow) {
 	}
 }
 
-// EqualExceptErased reports whether a row says what it said before, but for what was erased. Its hash cannot tell: it does not cover what an erasure leaves.
+// EqualExceptErased reports whether r has the same content as before, apart from erased values. Comparing hashes is not
+// enough, because the hash does not cover the text that remains in a field after an erasure.
 func (r *AuditRow) EqualExceptErased(before *AuditRow) bool {
 	return r.At == before.At && r.Actor == before.Actor && r.Event == before.Event && r.Organization == before.Organization &&
 		slices.EqualFunc(r.Changes, before.Changes, func(a, b AuditChange) bool { return a.Field == b.Field }) &&

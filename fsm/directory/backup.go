@@ -1,15 +1,15 @@
 package directory
 
-// Backup is the newest backup of the region that was sent whole. The zero Backup stands for none.
+// Backup describes the region's most recent complete backup. The zero value means that there is none.
 type Backup struct {
-	At    Time   // when it began: it holds every write that was acknowledged before
-	Actor string // who took it
-	Seq   uint64 // of the last change in it
+	At    Time   // start time; the backup contains every write acknowledged before it
+	Actor string // who requested the backup
+	Seq   uint64 // seq of the last command in the backup
 	Size  uint64 // bytes
 }
 
-// MaxBackupAge is for how long a region may go without a backup before somebody is warned.
+// MaxBackupAge is how long a region can go without a backup before a warning is raised.
 const MaxBackupAge = day
 
-// IsOverdue reports whether there was no backup for too long.
+// IsOverdue reports whether the backup is older than MaxBackupAge.
 func (b *Backup) IsOverdue(now Time) bool { return now-b.At > MaxBackupAge }

@@ -1,28 +1,29 @@
 package directory
 
-// Brand is how pages and mails look to the people of one organization. The ledger keeps its bounds; package ui knows what a colour and a
-// picture are.
+// Brand defines how pages and emails look to the users of one organization. The ledger enforces only size limits.
+// Package ui validates the color and the image.
 type Brand struct {
 	BrandFields
 	Modified Time
 	Version  uint64
 }
 
-// BrandFields is what is chosen about a brand; the zero value is none. They are those of api.BrandFields and ui.BrandSettings, in the same order.
+// BrandFields holds the configurable fields of a brand. The zero value means no branding. The fields must match
+// api.BrandFields and ui.BrandSettings, in the same order.
 type BrandFields struct {
 	Name    string
 	Color   string // "#1f6153"
-	Support string // address of help
-	Logo    string // the bytes of its file
+	Support string // where users can get support
+	Logo    string // contents of the image file
 }
 
-// Bounds of a brand, in bytes.
+// Size limits of a brand, in bytes.
 const (
 	maxLogo      = 256 << 10
 	maxBrandText = 2000
 )
 
-// Validate checks the bounds.
+// Validate checks the size limits.
 func (f *BrandFields) Validate() error {
 	switch {
 	case len(f.Logo) > maxLogo:

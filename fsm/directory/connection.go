@@ -11,7 +11,7 @@ import (
 	"domicile/internal/seal"
 )
 
-// AuthMethod is how we authenticate at a connection's token endpoint (OpenID Connect Core §9).
+// AuthMethod is the client authentication method for a connection's token endpoint (OpenID Connect Core §9).
 type AuthMethod string
 
 const (
@@ -19,41 +19,42 @@ const (
 	AuthBasic AuthMethod = "client_secret_basic"
 	// AuthPost is client_secret_post.
 	AuthPost AuthMethod = "client_secret_post"
-	// AuthPrivateKey is private_key_jwt (RFC 7523 §2.2), with a key of the region that the provider fetches from us, or whose
-	// certificate was uploaded there.
+	// AuthPrivateKey is private_key_jwt (RFC 7523 §2.2). It uses a signing key of the region. The identity provider
+	// either fetches the public key or has an uploaded certificate for it.
 	AuthPrivateKey AuthMethod = "private_key_jwt"
 )
 
 // NeedsSecret reports whether the method needs a client secret.
 func (m AuthMethod) NeedsSecret() bool { return m != AuthPrivateKey }
 
-// ResponseMode is how the provider sends its answer back.
+// ResponseMode is how the identity provider returns its authorization response.
 type ResponseMode string
 
 const (
-	// ResponseQuery is a redirect with a query, the default.
+	// ResponseQuery returns the response in the query string of a redirect. It is the default.
 	ResponseQuery ResponseMode = ""
-	// ResponseFormPost is a form that the browser posts (OAuth 2.0 Form Post Response Mode).
+	// ResponseFormPost returns the response in a form that the browser posts (OAuth 2.0 Form Post Response Mode).
 	ResponseFormPost ResponseMode = "form_post"
 )
 
-// ConnectionSettings is what is chosen about a connection besides its client registration.
+// ConnectionSettings holds the configurable fields of a connection other than its client registration.
 type ConnectionSettings struct {
 	AuthMethod     AuthMethod
-	Scopes         []string // besides openid, profile, email
+	Scopes         []string // in addition to openid, profile and email
 	ResponseMode   ResponseMode
-	Prompt         string   // sent as it is: "", "login", "consent" or "select_account"; but see idp.Provider.NoPromptLogin
-	MaxAge         int64    // seconds since the person authenticated at the provider; 0: not asked for
-	ACRValues      []string // one of them must come back; none: not asked for
-	SharedRedirect bool     // the provider calls back at /signin-oidc instead of the connection's own address
-	NamesIssuer    bool     // a shared provider that announced RFC 9207 when it was connected: its answers must name it for good
-	JustInTime     bool     // an unknown person with an address in one of the organization's domains becomes a user
-	Authoritative  bool     // an address about which the provider does not say whether it is verified counts as verified
-	Name           string   // by which people tell the organization's connections apart; empty: that of the provider
+	Prompt         string   // "", "login", "consent" or "select_account"; sent unchanged, but see idp.Provider.NoPromptLogin
+	MaxAge         int64    // maximum number of seconds since the user authenticated at the IdP; 0 if not requested
+	ACRValues      []string // the IdP must return one of these values; empty if not requested
+	SharedRedirect bool     // the IdP redirects to /signin-oidc instead of the connection's own redirect URI
+	NamesIssuer    bool     // with SharedRedirect: the IdP announced RFC 9207 when it was connected, so its responses must always include iss
+	JustInTime     bool     // create a user on first sign-in if the email address is in one of the organization's domains
+	Authoritative  bool     // treat an email address as verified if the IdP does not state whether it is
+	Name           string   // display name of the connection; defaults to the name of the IdP
 }
 
-// SharesRedirectWithoutIssuer reports whether the provider calls back at the address that all connections share and need not say who it is: then
-// nothing but trust in it keeps others' answers apart from its own (RFC 9700 §4.4).
+// SharesRedirectWithoutIssuer reports whether the identity provider uses the shared redirect URI and is not required to
+// identify itself in its responses. In that case, the only protection against mix-up attacks is trust in the provider
+// (RFC 9700 §4.4).
 func (s *ConnectionSettings) SharesRedirectWithoutIssuer() bool {
 	return s.SharedRedirect && !s.NamesIssuer
 }
@@ -62,54 +63,59 @@ func (s *ConnectionSettings) SharesRedirectWithoutIssuer() bool {
 type Connection struct {
 	ID           ConnectionID
 	Organization OrganizationID
-	Issuer       string // exactly as the provider's discovery document says
+	Issuer       string // exactly as in the IdP's discovery document
 	ClientID     string
-	ClientSecret seal.Sealed // place: organization, row = connection id, field = "client_secret"
+	ClientSecret seal.Sealed // sealed for the organization, the connection ID and the field "client_secret"
 	ConnectionSettings
-	Domains  []string // folded: the organization's domains whose people come through it; none: those that no other one names
+	Domains  []string // folded domains whose users sign in through it; if empty, all that no other connection lists
 	Enabled  bool
 	Created  Time
 	Modified Time
 	Version  uint64
 
-	SecretExpires  Time        // when the provider stops taking ClientSecret, or our certificate, as its owner was told; 0: not known
-	PreviousSecret seal.Sealed // until a rotation is finished: tried when the provider refuses ClientSecret; the same place
-	Reminded       uint8       // how many reminders were sent for SecretExpires
+	SecretExpires  Time        // expiry of ClientSecret or of the certificate at the IdP, as entered by an owner; 0 if unknown
+	PreviousSecret seal.Sealed // tried during a rotation if the IdP rejects ClientSecret; sealed like ClientSecret
+	Reminded       uint8       // number of reminders sent for SecretExpires
 
-	Algorithm        string // that signs ID tokens and logout tokens, since the first sign-in; empty: none has ended well yet
-	AlgorithmOffered string // of the last good token that was refused for its algorithm alone; empty: none was
+	Algorithm        string // signing algorithm of ID and logout tokens; empty until the first successful sign-in
+	AlgorithmOffered string // algorithm of the last token that was rejected only because of its algorithm, if any
 }
 
-// TrustFingerprint is a fingerprint of what a sign-in under way depends on: whom the connection trusts, and what it demands of an answer.
-// A sign-in that began with another fingerprint is not finished. It leaves out what we show the provider to be let in, what is
-// asked for and not checked, and what is looked at when a sign-in ends, in its state at that moment.
+// TrustFingerprint returns a hash of the settings that a sign-in in progress depends on: the issuer and client that the
+// connection trusts, and the requirements for a response. A sign-in that started with a different fingerprint cannot be
+// completed.
+//
+// The fingerprint excludes the client credentials, parameters that are requested but not verified, and settings whose
+// current value is checked when the sign-in completes.
 func (c *Connection) TrustFingerprint() string {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %d %q %q %d %q %t %t", c.Organization, c.ID, c.Created, c.Issuer, c.ClientID,
 		c.MaxAge, c.ACRValues, c.SharedRedirect, c.NamesIssuer))
 	return hex.EncodeToString(sum[:])
 }
 
-// SameClient reports whether next is the same client of the same provider: only then its subjects, and how it signs, mean the same.
+// SameClient reports whether next has the same issuer and client ID as c. Stored subjects and the signing algorithm
+// remain valid only in that case.
 func (c *Connection) SameClient(next *Connection) bool {
 	return c.Issuer == next.Issuer && c.ClientID == next.ClientID
 }
 
-// SameCredentialType reports whether next is the same client of the same provider and lets itself in by the same means, a client secret or
-// a key of ours. Only then has next what c has of that: the secret, and the end of the secret or certificate.
+// SameCredentialType reports whether next is the same client as c and authenticates with the same type of credential: a
+// client secret or a signing key of the region. Only in that case does next inherit the secret and the expiry time of
+// the secret or certificate.
 func (c *Connection) SameCredentialType(next *Connection) bool {
 	return c.SameClient(next) && c.AuthMethod.NeedsSecret() == next.AuthMethod.NeedsSecret()
 }
 
-// UsesCertificate reports whether we sign the connection's client assertions with a key whose certificate its owner uploads at
-// the provider.
+// UsesCertificate reports whether the connection's client assertions are signed with a key whose certificate an owner
+// uploads to the identity provider.
 func (c *Connection) UsesCertificate() bool {
 	return c.AuthMethod == AuthPrivateKey && idp.ByIssuer(c.Issuer).Certificate
 }
 
-// secretReminders are how long before a client secret expires its owners are told, in days.
+// secretReminders lists how many days before a client secret expires its owners are reminded.
 var secretReminders = [...]Time{30, 14, 7, 1}
 
-// RemindersDue counts the reminders about the client secret that should have been sent by now.
+// RemindersDue returns the number of reminders about the client secret's expiry that should have been sent by now.
 func (c *Connection) RemindersDue(now Time) uint8 {
 	if c.SecretExpires == 0 {
 		return 0
@@ -123,7 +129,7 @@ func (c *Connection) RemindersDue(now Time) uint8 {
 	return due
 }
 
-// Bounds of a connection's choices.
+// Limits on a connection's settings.
 const (
 	maxACRValues = 10
 	maxACR       = 200
@@ -132,18 +138,19 @@ const (
 	maxName      = 100
 	maxScope     = 200
 
-	// MaxIssuer bounds an issuer.
+	// MaxIssuer is the maximum length of an issuer URL, in bytes.
 	MaxIssuer = 2000
-	// MaxAlgorithm bounds the name of a signing algorithm.
+	// MaxAlgorithm is the maximum length of a signing algorithm's name, in bytes.
 	MaxAlgorithm = 16
 )
 
-// Validate checks the fields that a person chose. It names all that are wrong.
+// Validate validates the connection's configurable fields. The error can report several invalid fields.
 func (c *Connection) Validate() error {
 	return JoinErrors(append([]error{c.validateIssuerURL()}, c.fieldErrors()...)...)
 }
 
-// validateIssuerURL reports an issuer that is no web address.
+// validateIssuerURL returns an error unless the issuer is an absolute HTTP or HTTPS URL without user info, query or
+// fragment.
 func (c *Connection) validateIssuerURL() error {
 	issuer, err := url.Parse(c.Issuer)
 	if err != nil || issuer.Host == "" || (issuer.Scheme != "https" && issuer.Scheme != "http") {
@@ -155,7 +162,7 @@ func (c *Connection) validateIssuerURL() error {
 	return nil
 }
 
-// validateForLedger checks what needs no reading of web addresses.
+// validateForLedger runs the checks that do not require parsing URLs, and returns the first error.
 func (c *Connection) validateForLedger() error {
 	for _, err := range c.fieldErrors() {
 		if err != nil {
@@ -165,7 +172,7 @@ func (c *Connection) validateForLedger() error {
 	return nil
 }
 
-// fieldErrors has an error or nil for each thing that fits checks.
+// fieldErrors returns the result of each check that does not require parsing URLs. Checks that pass have a nil entry.
 func (c *Connection) fieldErrors() []error {
 	var issuerErr, clientErr error
 	if len(c.Issuer) > MaxIssuer || c.Issuer == "" {
@@ -177,7 +184,8 @@ func (c *Connection) fieldErrors() []error {
 	return []error{issuerErr, clientErr, ValidateDomains(c.Domains), c.ConnectionSettings.Validate()}
 }
 
-// ValidateDomains wants at most MaxDomains domains, each well-formed and once. The ledger asks, too.
+// ValidateDomains checks that there are at most MaxDomains domains, and that each is well-formed and unique. The ledger
+// also calls it.
 func ValidateDomains(domains []string) error {
 	if len(domains) > MaxDomains {
 		return Errorf(KindTooLarge, "domains", "at most %d domains", MaxDomains)
@@ -195,7 +203,7 @@ func ValidateDomains(domains []string) error {
 	return nil
 }
 
-// Validate checks the choices.
+// Validate returns an error for the first invalid setting.
 func (s *ConnectionSettings) Validate() error {
 	switch s.AuthMethod {
 	case AuthBasic, AuthPost, AuthPrivateKey:
@@ -232,13 +240,13 @@ func (s *ConnectionSettings) Validate() error {
 	return ValidateText("name", s.Name)
 }
 
-// Link ties an identity at a provider to a user: (connection, issuer, subject) → user. Once made it is never remade by
-// e-mail or name.
+// Link maps an identity at an identity provider (connection, issuer and subject) to a user. An existing link is never
+// reassigned based on an email address or a name.
 type Link struct {
 	Connection ConnectionID
 	Issuer     string
 	Subject    string
 	User       ResourceID
 	Created    Time
-	Unverified bool // it was imported with an unverified address, so the account may be a stranger's
+	Unverified bool // imported with an unverified email address, so the account may belong to someone else
 }

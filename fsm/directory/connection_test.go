@@ -46,21 +46,21 @@ func TestConnectionSettings_Validate(t *testing.T) {
 	}
 }
 
-// inFingerprint has every field of a connection, and whether a sign-in under way depends on it.
+// inFingerprint lists every field of Connection, and whether a sign-in in progress depends on it.
 var inFingerprint = map[string]bool{
-	"ID": true, "Organization": true, "Created": true, // another one that was made in its place
-	"Issuer": true, "ClientID": true, // whom we trust, and as whom; the ledger ends sessions by the same two
-	"NamesIssuer": true, "SharedRedirect": true, // where answers come, and how they name who sends them
-	"MaxAge": true, "ACRValues": true, // asked for at the start, and checked at the end
+	"ID": true, "Organization": true, "Created": true, // detect a connection that was replaced
+	"Issuer": true, "ClientID": true, // the trusted IdP and client; the ledger also ends sessions if these change
+	"NamesIssuer": true, "SharedRedirect": true, // where responses arrive, and how they identify their sender
+	"MaxAge": true, "ACRValues": true, // requested at the start and verified at the end
 
-	"ClientSecret": false, "PreviousSecret": false, "SecretExpires": false, "Reminded": false, "AuthMethod": false, // shown to the provider
-	"Scopes": false, "Prompt": false, "ResponseMode": false, // asked for, and not checked
-	"Enabled": false, "JustInTime": false, "Domains": false, "Authoritative": false, "Name": false, // as they are at the end
-	"Algorithm": false, "AlgorithmOffered": false, // judged when the token is there, by what the connection keeps to then
+	"ClientSecret": false, "PreviousSecret": false, "SecretExpires": false, "Reminded": false, "AuthMethod": false, // client authentication
+	"Scopes": false, "Prompt": false, "ResponseMode": false, // requested but not verified
+	"Enabled": false, "JustInTime": false, "Domains": false, "Authoritative": false, "Name": false, // the current value is used when the sign-in completes
+	"Algorithm": false, "AlgorithmOffered": false, // the current value is used when the token arrives
 	"Modified": false, "Version": false,
 }
 
-// A new field has to be put into the table above, and into the fingerprint if it belongs there.
+// A new field must be added to inFingerprint, and to TrustFingerprint if sign-ins depend on it.
 func TestConnection_TrustFingerprint(t *testing.T) {
 	original := directory.Connection{ID: "id", Issuer: "https://idp.example", ClientID: "client"}
 	seen := 0

@@ -6,42 +6,46 @@ import (
 	"domicile/internal/seal"
 )
 
-// ConnectionRequestChoices is what an owner chooses, and beside it what was in force where nothing else was chosen.
+// ConnectionRequestChoices holds the settings that an owner requests. Settings that the owner did not change hold the
+// values that were current at the time.
 type ConnectionRequestChoices struct {
 	Issuer        string
 	ClientID      string
-	ClientSecret  seal.Sealed // place as of Connection.ClientSecret; empty: the connection's own stays
+	ClientSecret  seal.Sealed // sealed like Connection.ClientSecret; empty to keep the connection's secret
 	SecretExpires Time
 	ConnectionSettings
-	Domains    []string // associated domains, to be proved; the connection is for them
-	BreakGlass []string // folded addresses, each in one of Domains, or of the organization's, or a subdomain of one
+	Domains    []string // domains that the connection is for; they must be verified
+	BreakGlass []string // folded email addresses in Domains, in the organization's domains, or in their subdomains
 	Phone      PhonePolicy
 
-	DirectorySync bool // SCIM is asked for too: it is approved when the request is put in force for the first time
+	DirectorySync bool // also requests SCIM, which is approved when the request is first activated
 
-	Kept UnchangedChoices // what the request does not change
+	Kept UnchangedChoices // settings that the request does not change
 }
 
-// PhonePolicy says what provisioned people may do with their telephone number.
+// PhonePolicy controls whether provisioned users can change their phone number.
 type PhonePolicy struct {
-	MayChange   bool `audit:"may_change"`   // they may set another one themselves
-	MustConfirm bool `audit:"must_confirm"` // a changed one counts only once it is confirmed
+	MayChange   bool `audit:"may_change"`   // users can set their own number
+	MustConfirm bool `audit:"must_confirm"` // a changed number takes effect only after it is confirmed
 }
 
-// UnchangedChoices is a set of choices that a request leaves as they are in force, whatever they are by then. Each bit is a row of choices. A
-// request of release 0.5 has none: it says all, and could not leave anything out.
+// UnchangedChoices is a bit set of the settings that a request leaves unchanged, whatever their values are when it is
+// activated. Bit i+1 corresponds to choices[i]. The set is zero for requests from release 0.5, which always specified
+// every setting.
 type UnchangedChoices uint32
 
-// tracksUnchanged is in every set of a request that can leave choices out.
+// tracksUnchanged is set in every request that can leave settings unchanged. It distinguishes them from requests from
+// release 0.5.
 const tracksUnchanged UnchangedChoices = 1
 
-// choice is something that a request may leave as it is.
+// choice compares and copies one setting that a request can leave unchanged.
 type choice struct {
 	equal  func(a, b *ConnectionRequestChoices) bool
 	assign func(c, current *ConnectionRequestChoices)
 }
 
-// choices are all that there are. Append-only: the ledger has their positions.
+// choices lists all settings that a request can leave unchanged. The ledger stores their positions, so only append to
+// this list.
 var choices = [...]choice{
 	{sameClient, copyClient},
 	listChoice(func(c *ConnectionRequestChoices) *[]string { return &c.Scopes }),
@@ -72,8 +76,9 @@ func listChoice(field func(*ConnectionRequestChoices) *[]string) choice {
 	}
 }
 
-// sameClient compares whom the connection trusts and how it is let in. That is one choice: a secret must not reach another provider than the
-// one that it was given for, nor trust in a provider pass to another one.
+// sameClient reports whether a keeps the identity provider, client and authentication of b. These fields count as a
+// single setting, so that a secret is never sent to a different provider than it was issued for, and trust in one
+// provider never passes to another.
 func sameClient(a, b *ConnectionRequestChoices) bool {
 	return len(a.ClientSecret) == 0 && a.Issuer == b.Issuer && a.ClientID == b.ClientID && a.AuthMethod == b.AuthMethod &&
 		a.SharedRedirect == b.SharedRedirect && a.NamesIssuer == b.NamesIssuer
@@ -84,7 +89,8 @@ func copyClient(c, current *ConnectionRequestChoices) {
 	c.SharedRedirect, c.NamesIssuer = current.SharedRedirect, current.NamesIssuer
 }
 
-// CurrentChoices returns what a request for a connection would have to say to change nothing; nil is a connection that is not there yet.
+// CurrentChoices returns the current settings in the form of a request that changes nothing. connection is nil if the
+// connection does not exist yet.
 func CurrentChoices(connection *Connection, organization *Organization) *ConnectionRequestChoices {
 	current := &ConnectionRequestChoices{
 		ConnectionSettings: ConnectionSettings{AuthMethod: AuthBasic}, BreakGlass: organization.BreakGlass, Phone: organization.Phone,
@@ -96,7 +102,8 @@ func CurrentChoices(connection *Connection, organization *Organization) *Connect
 	return current
 }
 
-// MarkUnchanged notes which choices are as they are in force: they stay so, whatever they are by the time the request is put in force.
+// MarkUnchanged records in c.Kept which settings are equal to the current ones. The request leaves those settings
+// alone, even if they change before it is activated.
 func (c *ConnectionRequestChoices) MarkUnchanged(current *ConnectionRequestChoices) {
 	c.Kept = tracksUnchanged
 	for i := range choices {
@@ -106,8 +113,10 @@ func (c *ConnectionRequestChoices) MarkUnchanged(current *ConnectionRequestChoic
 	}
 }
 
-// MergeWith returns the choices with what they keep as it is in force. A request of release 0.5 does not show whether empty break-glass addresses and an
-// empty phone policy were chosen or left out; they count as left out.
+// MergeWith returns a copy of c in which the unchanged settings have their current values.
+//
+// A request from release 0.5 does not record whether an empty break-glass list or phone policy was intended, so these
+// are treated as unchanged.
 func (c ConnectionRequestChoices) MergeWith(current *ConnectionRequestChoices) ConnectionRequestChoices {
 	if c.Kept == 0 {
 		if len(c.BreakGlass) == 0 {
@@ -124,10 +133,10 @@ func (c ConnectionRequestChoices) MergeWith(current *ConnectionRequestChoices) C
 	return c
 }
 
-// Validate checks the fields that a person chose, but for the emergency addresses: see ValidateBreakGlass.
+// Validate validates the requested settings, except for the break-glass addresses. See ValidateBreakGlass.
 func (c *ConnectionRequestChoices) Validate() error { return c.ToConnection().Validate() }
 
-// ToConnection returns what is chosen of a connection.
+// ToConnection returns a Connection with the requested settings.
 func (c *ConnectionRequestChoices) ToConnection() *Connection {
 	return &Connection{
 		Issuer: c.Issuer, ClientID: c.ClientID, ClientSecret: c.ClientSecret, SecretExpires: c.SecretExpires,
@@ -135,13 +144,14 @@ func (c *ConnectionRequestChoices) ToConnection() *Connection {
 	}
 }
 
-// ValidateForLedger is Validate as the ledger can repeat it: without reading web addresses, which toolchains do differently.
+// ValidateForLedger runs the subset of Validate that is deterministic. It does not parse URLs, because URL parsing
+// differs between Go releases.
 func (c *ConnectionRequestChoices) ValidateForLedger() error {
 	return c.ToConnection().validateForLedger()
 }
 
-// ValidateBreakGlass judges the emergency addresses by the domains of the request together with those of its organization. Those that are in
-// force already may stay, whatever has become of their domains.
+// ValidateBreakGlass validates the break-glass addresses against the domains of the request and of the organization. An
+// unchanged list is always accepted, even if its domains have since been lost or removed.
 func (c *ConnectionRequestChoices) ValidateBreakGlass(organization *Organization) error {
 	if slices.Equal(c.BreakGlass, organization.BreakGlass) {
 		return nil

@@ -7,10 +7,11 @@ import (
 	"domicile/fsm/directory"
 )
 
-// Every choice that a request does not change stays as it is by the time the request is put in force, and every other one is as it was chosen.
+// On activation, settings that the request does not change keep their current values, and all other settings get the
+// requested values.
 func TestConnectionRequestChoices_mergeKeepsUnchangedSettings(t *testing.T) {
 	current := directory.ConnectionRequestChoices{ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic}}
-	skipped := map[string]bool{"ClientSecret": true, "SecretExpires": true, "DirectorySync": true, "Kept": true} // nothing in force is like them
+	skipped := map[string]bool{"ClientSecret": true, "SecretExpires": true, "DirectorySync": true, "Kept": true} // these have no counterpart in the current settings
 	seen := 0
 	for _, field := range reflect.VisibleFields(reflect.TypeFor[directory.ConnectionRequestChoices]()) {
 		fields := []reflect.StructField{field}
@@ -61,7 +62,8 @@ func changeField(t *testing.T, c *directory.ConnectionRequestChoices, index []in
 	}
 }
 
-// A request of release 0.5 could not leave anything out: what it says counts, but for settings of the organization that it may not have spoken of.
+// A request from release 0.5 could not omit settings, so all of its values apply. The exceptions are empty organization
+// settings, which may have been unintended.
 func TestConnectionRequestChoices_mergeLegacyRequest(t *testing.T) {
 	current := directory.ConnectionRequestChoices{
 		ConnectionSettings: directory.ConnectionSettings{Prompt: "login", JustInTime: true}, BreakGlass: []string{"it@acme.example"},

@@ -6,8 +6,8 @@ import (
 	"domicile/internal/idp"
 )
 
-// ConnectionNames returns what people call the connections of an organization, which are given in the order in which they came. Those that
-// nobody named have the name of their provider, with a number where that is taken.
+// ConnectionNames returns the display names of an organization's connections, which must be given in order of creation.
+// An unnamed connection gets the name of its identity provider, followed by a number if that name is taken.
 func ConnectionNames(all []*Connection) map[ConnectionID]string {
 	names, taken := make(map[ConnectionID]string, len(all)), make(map[string]bool, len(all))
 	for _, c := range all {

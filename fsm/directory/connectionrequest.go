@@ -2,57 +2,60 @@ package directory
 
 import "slices"
 
-// ConnectionRequestState is where an owner's request for a connection stands. Numbers are append-only.
+// ConnectionRequestState is the state of an owner's connection request. The values are stored and must not be
+// renumbered.
 type ConnectionRequestState uint8
 
 const (
-	// ConnectionRequestDraft is being written.
+	// ConnectionRequestDraft means that the request is still being edited.
 	ConnectionRequestDraft ConnectionRequestState = 0
-	// ConnectionRequestSubmitted waits for an operator's review.
+	// ConnectionRequestSubmitted means that the request is waiting for an operator's review.
 	ConnectionRequestSubmitted ConnectionRequestState = 1
-	// ConnectionRequestReturned was reviewed: changes are requested.
+	// ConnectionRequestReturned means that the reviewer requested changes.
 	ConnectionRequestReturned ConnectionRequestState = 2
-	// ConnectionRequestApproved was reviewed and may be activated.
+	// ConnectionRequestApproved means that the request passed review and can be activated.
 	ConnectionRequestApproved ConnectionRequestState = 3
-	// ConnectionRequestActive is in force: its connection is as the request says, until a newer request for it is.
+	// ConnectionRequestActive means that the connection uses the request's settings, until a newer request for it is
+	// activated.
 	ConnectionRequestActive ConnectionRequestState = 4
-	// ConnectionRequestDisabled was in force; its connection is turned off.
+	// ConnectionRequestDisabled means that the request was active and its connection is now disabled.
 	ConnectionRequestDisabled ConnectionRequestState = 5
 )
 
 var connectionRequestStateNames = [...]string{"draft", "submitted", "changes_requested", "approved", "active", "disabled"}
 
-// Valid reports whether s is one of the states.
+// Valid reports whether s is a known state.
 func (s ConnectionRequestState) Valid() bool { return int(s) < len(connectionRequestStateNames) }
 
-// String names the state as the API does.
+// String returns the state's name in the API.
 func (s ConnectionRequestState) String() string { return nameOf(s, connectionRequestStateNames[:]) }
 
-// ParseConnectionRequestState reads what String gives; ok is false for any other text.
+// ParseConnectionRequestState is the inverse of ConnectionRequestState.String. ok is false if the name is unknown.
 func ParseConnectionRequestState(name string) (s ConnectionRequestState, ok bool) {
 	for i, known := range connectionRequestStateNames {
 		if name == known {
-			return ConnectionRequestState(i), true //nolint:gosec // a small index
+			return ConnectionRequestState(i), true
 		}
 	}
 	return 0, false
 }
 
-// ConnectionRequestStep is a step that somebody takes with a connection request.
+// ConnectionRequestStep is an action that changes the state of a connection request.
 type ConnectionRequestStep string
 
-// The steps.
+// Steps in the workflow of a connection request.
 const (
-	StepSubmit   ConnectionRequestStep = "submit"   // ready for review
-	StepWithdraw ConnectionRequestStep = "withdraw" // a draft again
-	StepReturn   ConnectionRequestStep = "return"   // reviewed: changes are requested
-	StepApprove  ConnectionRequestStep = "approve"  // reviewed: may be activated
-	StepActivate ConnectionRequestStep = "activate" // approved: in force
-	StepDisable  ConnectionRequestStep = "disable"  // in force: its connection is turned off
-	StepEnable   ConnectionRequestStep = "enable"   // disabled: in force again
+	StepSubmit   ConnectionRequestStep = "submit"   // submit the request for review
+	StepWithdraw ConnectionRequestStep = "withdraw" // turn the request back into a draft
+	StepReturn   ConnectionRequestStep = "return"   // request changes after a review
+	StepApprove  ConnectionRequestStep = "approve"  // allow the request to be activated
+	StepActivate ConnectionRequestStep = "activate" // apply an approved request
+	StepDisable  ConnectionRequestStep = "disable"  // disable the connection of an active request
+	StepEnable   ConnectionRequestStep = "enable"   // reactivate a disabled request
 )
 
-// connectionRequestSteps has the states before and after each step. The service decides who may take it.
+// connectionRequestSteps maps each step to its source states and its target state. The service decides who is allowed
+// to take a step.
 var connectionRequestSteps = map[ConnectionRequestStep]struct {
 	from []ConnectionRequestState
 	to   ConnectionRequestState
@@ -66,17 +69,17 @@ var connectionRequestSteps = map[ConnectionRequestStep]struct {
 	StepEnable:   {[]ConnectionRequestState{ConnectionRequestDisabled}, ConnectionRequestActive},
 }
 
-// Target returns where a request is after a step.
+// Target returns the state of a request after the step.
 func (s ConnectionRequestStep) Target() ConnectionRequestState { return connectionRequestSteps[s].to }
 
-// AllowsStep reports whether a request may take a step.
+// AllowsStep reports whether step is possible for a request in state s.
 func (s ConnectionRequestState) AllowsStep(step ConnectionRequestStep) bool {
 	return slices.Contains(connectionRequestSteps[step].from, s)
 }
 
-// CanTransitionTo reports whether a request may go from s to next in one step.
+// CanTransitionTo reports whether a request can go from state s to next in one step.
 func (s ConnectionRequestState) CanTransitionTo(next ConnectionRequestState) bool {
-	for step := range connectionRequestSteps { // any order: one is enough
+	for step := range connectionRequestSteps { // any order: any matching step gives the same result
 		if step.Target() == next && s.AllowsStep(step) {
 			return true
 		}
@@ -84,30 +87,31 @@ func (s ConnectionRequestState) CanTransitionTo(next ConnectionRequestState) boo
 	return false
 }
 
-// IsEditable reports whether a request's choices may be changed. Changing those of a submitted or approved one takes it back to
-// a draft, so that nothing is activated that nobody reviewed.
+// IsEditable reports whether a request in state s can be edited. Editing a submitted or approved request turns it back
+// into a draft, so that unreviewed settings are never activated.
 func (s ConnectionRequestState) IsEditable() bool {
 	return s != ConnectionRequestActive && s != ConnectionRequestDisabled
 }
 
 const (
-	// MaxConnectionRequests bounds the requests of an organization.
+	// MaxConnectionRequests is the maximum number of connection requests per organization.
 	MaxConnectionRequests = 20
-	// MaxBreakGlass bounds the break-glass addresses of an organization.
+	// MaxBreakGlass is the maximum number of break-glass addresses per organization.
 	MaxBreakGlass = 5
-	// MaxNote bounds what a reviewer says, in bytes.
+	// MaxNote is the maximum length of a reviewer's note, in bytes.
 	MaxNote = 2000
 )
 
-// ConnectionRequest is what an owner wants of a connection, and how far the review of it is. It is in force once it is
-// active: then the connection has its choices and domains, and the organization its break-glass addresses.
+// ConnectionRequest is an owner's request to create or change a connection, together with its review status. On
+// activation, the settings and domains are applied to the connection, and the break-glass addresses to the
+// organization.
 type ConnectionRequest struct {
 	ID           ConnectionRequestID
 	Organization OrganizationID
-	Connection   ConnectionID // that it makes or changes
+	Connection   ConnectionID // connection that the request creates or changes
 	ConnectionRequestChoices
 	State    ConnectionRequestState
-	Note     string // what the reviewer said last
+	Note     string // the reviewer's latest note
 	Author   string // actor of the last edit
 	Reviewer string // actor of the last review
 	Created  Time
@@ -115,16 +119,16 @@ type ConnectionRequest struct {
 	Version  uint64
 }
 
-// ToConnection returns the connection as the request wants it.
+// ToConnection returns the connection with the requested settings.
 func (r *ConnectionRequest) ToConnection() *Connection {
 	next := r.ConnectionRequestChoices.ToConnection()
 	next.ID = r.Connection
 	return next
 }
 
-// ValidateBreakGlass wants at most MaxBreakGlass folded ASCII addresses, each once and in one of the domains or a subdomain
-// of one. ASCII, because nobody should mistake one for another, and because the ledger asks, too, which must not depend on a
-// toolchain's Unicode tables.
+// ValidateBreakGlass checks that there are at most MaxBreakGlass addresses, and that each is unique, folded, ASCII, and
+// in one of the domains or their subdomains. ASCII is required to prevent look-alike addresses, and because the ledger
+// calls this function and must not depend on the toolchain's Unicode tables.
 func ValidateBreakGlass(addresses, domains []string) error {
 	if len(addresses) > MaxBreakGlass {
 		return Errorf(KindTooLarge, "break_glass", "at most %d break-glass addresses", MaxBreakGlass)
@@ -146,7 +150,7 @@ func ValidateBreakGlass(addresses, domains []string) error {
 	return nil
 }
 
-// isWithinDomains reports whether a domain is one of domains or below one.
+// isWithinDomains reports whether domain is one of domains or a subdomain of one.
 func isWithinDomains(domain string, domains []string) bool {
 	for _, parent := range domains {
 		if domain == parent || len(domain) > len(parent) && domain[len(domain)-len(parent)-1:] == "."+parent {

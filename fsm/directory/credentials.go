@@ -2,28 +2,28 @@ package directory
 
 import "fmt"
 
-// Credentials are what somebody signs in with here, without an identity provider: the root user, a break-glass address or
-// an invited person. What the address may do is decided at each sign-in by what it is to the organization then. Credentials
-// with nothing in them are none.
+// Credentials holds the passkeys, recovery codes and enrollment links of an account that signs in without an identity
+// provider: the root user, a break-glass address or an invited user. The account's access is determined at each sign-in
+// from the current AccountKind of its email address. Empty credentials are equivalent to no credentials.
 type Credentials struct {
 	Organization OrganizationID
-	Email        string     // folded; one set for each address of an organization
-	User         ResourceID // the invited person that they were made for; empty: the present holder of the address
-	Handle       string     // the WebAuthn user handle: random, unique in the region
+	Email        string     // folded; unique within the organization
+	User         ResourceID // invited user that they belong to; if empty, they belong to the current holder of Email
+	Handle       string     // random WebAuthn user handle, unique in the region
 	Passkeys     []Passkey
-	Recovery     []Hash // of recovery codes that were not used yet
+	Recovery     []Hash // hashes of unused recovery codes
 	Links        []EnrollmentLink
 	Created      Time
 	Modified     Time
 	Version      uint64
 }
 
-// IsEmpty reports whether nothing is in the credentials.
+// IsEmpty reports whether c has no passkeys, recovery codes or enrollment links.
 func (c *Credentials) IsEmpty() bool {
 	return len(c.Passkeys) == 0 && len(c.Recovery) == 0 && len(c.Links) == 0
 }
 
-// EnrollmentLink finds a set-up link that works.
+// EnrollmentLink returns the unexpired enrollment link with the given hash.
 func (c *Credentials) EnrollmentLink(hash Hash, now Time) (EnrollmentLink, bool) {
 	for _, link := range c.Links {
 		if link.Hash == hash && now < link.Expires {
@@ -33,7 +33,8 @@ func (c *Credentials) EnrollmentLink(hash Hash, now Time) (EnrollmentLink, bool)
 	return EnrollmentLink{}, false
 }
 
-// LatestLinkExpiry is when the last of the set-up links that were not used expires, or expired; 0: there is none.
+// LatestLinkExpiry returns the latest expiry time of the unused enrollment links, which may be in the past. It returns
+// 0 if there are no links.
 func (c *Credentials) LatestLinkExpiry() Time {
 	var last Time
 	for _, link := range c.Links {
@@ -42,8 +43,8 @@ func (c *Credentials) LatestLinkExpiry() Time {
 	return last
 }
 
-// EnrollmentLink is a link that was mailed to set up a passkey and recovery codes with. The first one that is used voids the others:
-// what they were mailed for has been done.
+// EnrollmentLink is an emailed link for setting up a passkey and recovery codes. Using one link invalidates the
+// account's other links, because they all have the same purpose.
 type EnrollmentLink struct {
 	Hash    Hash
 	Expires Time
@@ -54,14 +55,15 @@ type Passkey struct {
 	ID        string // raw bytes
 	PublicKey string // COSE_Key
 	SignCount uint32
-	Flags     uint8  // of the authenticator data at registration
-	AAGUID    string // raw bytes of the model's id; empty: not told
-	Name      string // what its owner calls it
+	Flags     uint8  // flags from the authenticator data at registration
+	AAGUID    string // raw ID of the authenticator model; empty if not provided
+	Name      string // name chosen by the user
 	Created   Time
-	LastUsed  Time // 0: never
+	LastUsed  Time // 0 if never used
 }
 
-// Bounds of a set of credentials, and of the sets of one organization. Everybody who was mailed a link has one.
+// Limits on credentials. MaxCredentials applies per organization, and counts every address that was sent an enrollment
+// link.
 const (
 	MaxCredentials       = 100_000
 	MaxPasskeys          = 10
@@ -69,27 +71,27 @@ const (
 	MaxPasskeyID         = 1023 // bytes, WebAuthn §4
 	MaxPasskeyKey        = 1024 // bytes
 	MaxPasskeyName       = 100
-	MaxEnrollmentLinks   = 3 // that work; of mails that cross, people open any
+	MaxEnrollmentLinks   = 3 // valid at the same time, because a user who gets several emails may open any of them
 	MaxEnrollmentLinkTTL = 7 * day
 )
 
-// AccountKind is what an address is to an organization.
+// AccountKind is the kind of local account that an email address has in an organization.
 type AccountKind uint8
 
 const (
-	// AccountNone is an address that is nothing to the organization.
+	// AccountNone means that the address has no local account in the organization.
 	AccountNone AccountKind = iota
 	// AccountRoot is the root user's address.
 	AccountRoot
 	// AccountBreakGlass is one of the break-glass addresses.
 	AccountBreakGlass
-	// AccountInvited is the user name of an invited person.
+	// AccountInvited is the user name of an invited user.
 	AccountInvited
 )
 
 var accountKinds = [...]string{"none", "root", "break_glass", "invited"}
 
-// String returns the kind as the API shows it.
+// String returns the kind's name in the API.
 func (k AccountKind) String() string {
 	if int(k) < len(accountKinds) {
 		return accountKinds[k]

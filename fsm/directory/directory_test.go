@@ -28,7 +28,7 @@ func TestKindOf(t *testing.T) {
 	}
 }
 
-// Kinds live in remembered results and cross the peer link: their numbers never change.
+// Kinds are stored in command results and sent between nodes, so their numbers must never change.
 func TestKind_numbersAreStable(t *testing.T) {
 	want := map[directory.Kind]string{
 		0: "unknown", 1: "internal", 2: "invalid", 3: "not found", 4: "conflict", 5: "stale", 6: "unauthenticated", 7: "forbidden",
@@ -75,7 +75,7 @@ func TestFold(t *testing.T) {
 	}
 }
 
-// A key that is folded again stays as it is, so that it does not matter how often a service folds.
+// Folding must be idempotent, so that it does not matter how often a service folds a name.
 func TestFold_isIdempotent(t *testing.T) {
 	for r := rune(0); r <= 0x1ffff; r++ {
 		once := directory.Fold(string(r))

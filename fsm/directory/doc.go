@@ -1,5 +1,6 @@
-// Package directory holds the nouns of the product and their pure rules: settings, organizations, people, groups,
-// connections, tokens, OAuth clients, extension schemas, links, sessions and the sync log, and the one error type that every
-// package speaks.
-// It never does I/O, reads a clock, draws randomness or starts a goroutine.
+// Package directory defines the product's domain types and their pure rules: settings, organizations, users, groups,
+// connections, tokens, OAuth clients, extension schemas, links, sessions and the sync log. It also defines the error
+// type that all packages use.
+//
+// The package never performs I/O, reads a clock, uses randomness or starts a goroutine.
 package directory

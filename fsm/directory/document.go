@@ -8,20 +8,22 @@ import (
 	"unsafe"
 )
 
-// Document is the JSON of a person as memory keeps it: fragments that most of them have, such as the names of members, take a byte or two. It
-// is in no log, snapshot or answer, so other fragments may take their place in any release.
-type Document struct{ packed string } // the length of the text, and what pack made of it; the length 0 stands before a text as it is
+// Document is the compressed in-memory form of a user's SCIM JSON. Common fragments, such as attribute names, are
+// replaced by codes of one or two bytes. This form never appears in the log, in snapshots or in responses, so any
+// release can change the fragments.
+type Document struct{ packed string } // uvarint length of the JSON, then the packed bytes; a length of 0 means that unpacked JSON follows
 
-// Codes are bytes that no text has which is packed: control characters, and bytes that UTF-8 does not know. The first fragments have one byte,
-// the others two.
+// Codes use bytes that never occur in packable JSON: control characters, and bytes that are invalid in UTF-8. The first
+// fragments have one-byte codes. The rest have two-byte codes.
 const (
 	lastControl = 0x1f
 	firstHigh   = 0xf5
 	twoBytes    = 0xff
 )
 
-// fragments begin with a quote, because that is where pack looks for them, and none ends within a name. Of each text comes first what begins it,
-// and then what ends another text before it.
+// fragments lists the strings that are replaced by codes. Each starts with a quote, because appendPacked looks for
+// fragments only at quotes, and none ends in the middle of a name. Each string attribute has two consecutive fragments:
+// its name alone, and its name preceded by the end of the previous string value.
 var fragments = func() (list []string) {
 	addStrings := func(names string) {
 		for _, name := range strings.Fields(names) {
@@ -40,7 +42,7 @@ var fragments = func() (list []string) {
 	return list
 }()
 
-// codeOf returns the code of a fragment, and its first byte alone where one is enough.
+// codeOf returns the code of the fragment with the given index. second is 0 for a one-byte code.
 func codeOf(fragment int) (first, second byte) {
 	switch low := fragment + 1; {
 	case low <= lastControl:
@@ -52,7 +54,7 @@ func codeOf(fragment int) (first, second byte) {
 	}
 }
 
-// fragmentByCode has the fragment of each code of one byte.
+// fragmentByCode maps each one-byte code to its fragment.
 var fragmentByCode = func() (table [256]string) {
 	for i, fragment := range fragments {
 		if first, _ := codeOf(i); first != twoBytes {
@@ -62,7 +64,7 @@ var fragmentByCode = func() (table [256]string) {
 	return table
 }()
 
-// fragmentBuckets are the fragments by what follows their quote, the longest first.
+// fragmentBuckets holds the indexes of the fragments, grouped by bucketOf, with the longest fragment first.
 var fragmentBuckets = func() (table [256][]int) {
 	for i, fragment := range fragments {
 		bucket := &table[bucketOf(fragment)]
@@ -75,19 +77,20 @@ var fragmentBuckets = func() (table [256][]int) {
 	return table
 }()
 
-// bucketOf needs six bytes.
+// bucketOf hashes the bytes after the opening quote. text must be at least six bytes long.
 func bucketOf(text string) byte { return text[1] ^ text[3]<<1 ^ text[4]<<2 ^ text[5]<<3 }
 
 func isCode(c byte) bool { return c <= lastControl || c >= firstHigh }
 
-// bytesBeforeCode counts the bytes of a little-endian word that stand before the first code.
+// bytesBeforeCode returns the number of bytes before the first code in a little-endian word, or 8 if the word has no
+// code.
 func bytesBeforeCode(word uint64) int {
 	const ones, highs = 0x0101010101010101, 0x8080808080808080
 	control, high := (word-ones*(lastControl+1))&^word, (^word-ones*(0x100-firstHigh))&word
 	return bits.TrailingZeros64((control|high)&highs) / 8
 }
 
-// canPack reports whether a text has no byte that is a code.
+// canPack reports whether text is free of bytes that are used as codes.
 func canPack(text string) bool {
 	for len(text) >= 8 && bytesBeforeCode(binary.LittleEndian.Uint64([]byte(text[:8]))) == 8 {
 		text = text[8:]
@@ -95,7 +98,7 @@ func canPack(text string) bool {
 	return !slices.ContainsFunc([]byte(text[:min(len(text), 8)]), isCode)
 }
 
-// appendPacked appends a text with codes in place of fragments.
+// appendPacked appends text to out, replacing fragments with their codes.
 func appendPacked(out []byte, text string) []byte {
 	for {
 		quote := strings.IndexByte(text, '"')
@@ -122,7 +125,7 @@ func appendPacked(out []byte, text string) []byte {
 	}
 }
 
-// Pack makes a document of its text.
+// Pack compresses JSON text into a Document.
 func Pack(text string) Document { return Document{string(appendDocument(nil, text))} }
 
 func appendDocument(out []byte, text string) []byte {
@@ -132,13 +135,13 @@ func appendDocument(out []byte, text string) []byte {
 	return appendPacked(binary.AppendUvarint(out, uint64(len(text))), text)
 }
 
-// SetDocument gives a user this document, and memory of its own for all texts; those that are parts of the document stand there. The user would keep
-// alive the command or frame that brought it otherwise.
+// SetDocument packs document into u.Attributes and copies all of the user's strings, so that the user does not keep the
+// buffer of a command or snapshot frame alive. Strings that occur in the packed document share its memory.
 func (u *User) SetDocument(document string) {
 	var buf [2048]byte
 	out := appendDocument(buf[:0], document)
 	end := len(out)
-	all := string(append(out, u.ID...)) // which is in no document
+	all := string(append(out, u.ID...)) // documents do not contain the ID
 	u.Attributes = Document{all[:end]}
 	u.Emails = slices.Clone(u.Emails)
 	for text := range u.stringFields {
@@ -150,7 +153,7 @@ func (u *User) SetDocument(document string) {
 	}
 }
 
-// stringFields yields those of a user, but for the document.
+// stringFields yields pointers to the user's strings, except for the document.
 func (u *User) stringFields(yield func(*string) bool) {
 	for _, text := range [...]*string{(*string)(&u.ID), &u.UserName, &u.UserNameKey, &u.ExternalID, &u.DisplayName} {
 		if !yield(text) {
@@ -164,7 +167,7 @@ func (u *User) stringFields(yield func(*string) bool) {
 	}
 }
 
-// body returns the packed text, and how long it was; 0: it is the text itself.
+// body returns the packed bytes and their unpacked length. A length of 0 means that the bytes are not packed.
 func (d Document) body() (packed string, length int) {
 	shift := 0
 	for i := range len(d.packed) {
@@ -176,7 +179,7 @@ func (d Document) body() (packed string, length int) {
 	return "", 0
 }
 
-// Len is the length of the text.
+// Len returns the length of the unpacked JSON, in bytes.
 func (d Document) Len() int {
 	packed, length := d.body()
 	if length == 0 {
@@ -185,17 +188,17 @@ func (d Document) Len() int {
 	return length
 }
 
-// Text returns the JSON.
+// Text returns the unpacked JSON.
 func (d Document) Text() string {
 	packed, length := d.body()
 	if length == 0 {
 		return packed
 	}
 	text := d.Append(make([]byte, 0, length))
-	return unsafe.String(unsafe.SliceData(text), length) // nobody else has it
+	return unsafe.String(unsafe.SliceData(text), length) // safe because nothing else refers to text
 }
 
-// Append appends the JSON.
+// Append appends the unpacked JSON to out.
 func (d Document) Append(out []byte) []byte {
 	packed, length := d.body()
 	if length == 0 {
@@ -204,7 +207,7 @@ func (d Document) Append(out []byte) []byte {
 	pos := len(out)
 	out = slices.Grow(out, length)[:pos+length]
 	for i := 0; i < len(packed); {
-		if i+8 <= len(packed) { // copies eight bytes, and keeps those before a code
+		if i+8 <= len(packed) { // copy eight bytes at once, then keep only those before the first code
 			word := binary.LittleEndian.Uint64([]byte(packed[i : i+8]))
 			binary.LittleEndian.PutUint64(out[pos:], word)
 			plain := bytesBeforeCode(word)
@@ -225,15 +228,16 @@ func (d Document) Append(out []byte) []byte {
 	return out
 }
 
-// LookupString finds a text of the document itself, none of an object in it, where that can be seen without unpacking: sure is false where it cannot.
-// The members must come as the SCIM service orders them: texts stand before all objects but the name.
+// LookupString returns the value of a top-level string attribute without unpacking the document. certain is false if
+// the result cannot be determined that way. The attributes must be in the order that the SCIM service uses, with
+// strings before all objects except "name".
 func (d Document) LookupString(name string) (text string, ok, certain bool) {
 	packed, length := d.body()
 	codes, known := codesByName[name]
 	if length == 0 || !known {
 		return "", false, false
 	}
-	pos := 1 // behind the document's own brace
+	pos := 1 // skip the opening brace
 	for pos < len(packed) && packed[pos] != codes[0] && packed[pos] != codes[1] {
 		if mayOpenObject[packed[pos]] {
 			return "", false, strings.IndexByte(packed, codes[0]) < 0 && strings.IndexByte(packed, codes[1]) < 0
@@ -253,7 +257,8 @@ func (d Document) LookupString(name string) (text string, ok, certain bool) {
 	return packed[pos+1 : end], true, true
 }
 
-// codesByName has the two codes before the texts of each name, where both take one byte.
+// codesByName maps the name of a string attribute to the two codes that can precede its value. It includes only
+// attributes for which both codes are one byte long.
 var codesByName = func() map[string][2]byte {
 	table := make(map[string][2]byte)
 	for i, fragment := range fragments {
@@ -267,7 +272,7 @@ var codesByName = func() map[string][2]byte {
 	return table
 }()
 
-// mayOpenObject tells which bytes of a packed text may begin another object than the name.
+// mayOpenObject marks the bytes of a packed document that may start an object other than "name".
 var mayOpenObject = func() (table [256]bool) {
 	for c, fragment := range fragmentByCode {
 		table[c] = strings.Contains(fragment, "{") && !strings.HasPrefix(fragment, `"name":`)

@@ -25,7 +25,7 @@ func FuzzDocument(f *testing.F) {
 	})
 }
 
-// Every fragment has a code that is no other one's, and comes back alone.
+// Every fragment must have a unique code and survive a round trip.
 func TestDocument_fragmentsHaveUniqueCodes(t *testing.T) {
 	seen := make(map[string]string)
 	for _, fragment := range fragments {
@@ -40,7 +40,7 @@ func TestDocument_fragmentsHaveUniqueCodes(t *testing.T) {
 	}
 }
 
-// What a user says stands once in its memory, which is hardly longer than the document without what all documents have.
+// A user's strings must share memory with the packed document, which must be much smaller than the JSON.
 func TestUser_SetDocumentSharesMemory(t *testing.T) {
 	u := &User{ID: "2819c223", UserName: "BJensen@acme.example", UserNameKey: "bjensen@acme.example", DisplayName: "Babs Jensen", Emails: []string{"bjensen@acme.example"}}
 	before := *u

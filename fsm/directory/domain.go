@@ -1,52 +1,54 @@
 package directory
 
-// Domain is an organization's claim to an e-mail domain, proved by a TXT record in it. While it is verified the domain is
-// one of Organization.Domains: it leads people to the organization and lets addresses in it be linked once.
+// Domain is an organization's claim to an email domain, which is verified with a DNS TXT record. A verified domain is
+// listed in Organization.Domains. It routes sign-ins to the organization, and allows an email address in the domain to
+// be linked to a user once.
 type Domain struct {
 	Organization OrganizationID
 	Name         string // lower case, ASCII form
-	Challenge    string // what the TXT record at ChallengeName must hold
+	Challenge    string // required value of the TXT record at ChallengeName
 	State        DomainState
 	Created      Time
-	Verified     Time // 0: never
-	Checked      Time // the last check; 0: none yet
-	Missing      Time // the first check in a row that found nothing; 0: the last one found it
-	Misses       int  // checks in a row that found nothing
+	Verified     Time // 0 if never verified
+	Checked      Time // time of the last check; 0 if never checked
+	Missing      Time // time of the first of the consecutive failed checks; 0 if the last check succeeded
+	Misses       int  // number of consecutive checks that did not find the record
 	Version      uint64
 }
 
-// DomainState says how far a proof is. Numbers are append-only.
+// DomainState is the verification state of a domain. The values are stored and must not be renumbered.
 type DomainState uint8
 
 const (
-	// DomainPending was never proved.
+	// DomainPending means that the domain has never been verified.
 	DomainPending DomainState = 0
-	// DomainVerified is proved.
+	// DomainVerified means that the domain is currently verified.
 	DomainVerified DomainState = 1
-	// DomainLost was proved, and the record is gone for good.
+	// DomainLost means that the domain was verified, but its TXT record has been missing for too long.
 	DomainLost DomainState = 2
 )
 
-// String names the state as the API does.
+// String returns the state's name in the API.
 func (s DomainState) String() string { return nameOf(s, []string{"pending", "verified", "lost"}) }
 
 const (
-	// DomainRecheckInterval is how often a verified domain is looked at again.
+	// DomainRecheckInterval is how often a verified domain is checked again.
 	DomainRecheckInterval = 7 * day
-	// maxDomainMisses in a row over domainGracePeriod lose a domain.
+	// A domain is lost after at least maxDomainMisses consecutive failed checks that span at least domainGracePeriod.
 	maxDomainMisses   = 3
 	domainGracePeriod = 7 * day
-	// domainRetryInterval is how soon a check that found nothing is repeated.
+	// domainRetryInterval is the delay before a failed check is repeated.
 	domainRetryInterval = day
 
-	// MaxChallenge bounds the text of a challenge, which is one string of a TXT record (RFC 1035 §3.3.14).
+	// MaxChallenge is the maximum length of a challenge, which must fit in one string of a TXT record (RFC 1035
+	// §3.3.14).
 	MaxChallenge = 255
 )
 
-// ChallengeName is where the TXT record of a proof is looked for.
+// ChallengeName returns the DNS name of the TXT record that verifies domain.
 func ChallengeName(domain string) string { return "_domicile-challenge." + domain }
 
-// IsCheckDue reports whether a verified domain should be looked at again.
+// IsCheckDue reports whether the domain is verified and should be checked again.
 func (d *Domain) IsCheckDue(now Time) bool {
 	if d.State != DomainVerified {
 		return false
@@ -57,7 +59,7 @@ func (d *Domain) IsCheckDue(now Time) bool {
 	return now >= d.Checked+DomainRecheckInterval
 }
 
-// AfterCheck returns the domain after one check of its record.
+// AfterCheck returns a copy of the domain, updated with the result of a check of its TXT record.
 func (d Domain) AfterCheck(found bool, now Time) Domain {
 	d.Checked = now
 	if found {

@@ -1,6 +1,6 @@
 package directory
 
-// nameOf returns the name of a constant from a list of names by value.
+// nameOf returns names[value], or "unknown" if value has no name.
 func nameOf[T ~uint8](value T, names []string) string {
 	if int(value) < len(names) && names[value] != "" {
 		return names[value]

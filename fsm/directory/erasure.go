@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// ErasedUser remembers that somebody was erased, so that neither a backup nor an import brings them back. It has either the user's id, or the
-// hash of one value by which an import would identify them.
+// ErasedUser records that a person was erased, so that neither a backup nor an import can recreate them. It holds
+// either the user ID or the hash of one value by which an import would identify the person.
 type ErasedUser struct {
 	User         ResourceID
 	At           Time
@@ -14,21 +14,23 @@ type ErasedUser struct {
 	Hash         string
 }
 
-// ErasedRetention is how long an erasure is remembered. It is longer than backups should be kept.
+// ErasedRetention is how long the record of an erasure is kept. It is longer than the recommended retention of backups.
 const ErasedRetention = 400 * day
 
-// FormerName is a user name, address or external id that a user no longer has. Erasing the user finds log rows by it.
+// FormerName is a user name, email address or external ID that a user no longer has. It is used to find log rows when
+// the user is erased.
 type FormerName struct {
 	User     ResourceID
 	Name     string
-	External bool   // Name is an external id
-	Seq      uint64 // of the command that replaced it
+	External bool   // Name is an external ID
+	Seq      uint64 // seq of the command that replaced the name
 }
 
 // MaxFormerNames limits the former names of one user. The oldest are dropped first.
 const MaxFormerNames = 100
 
-// LowerASCII lowers the case of ASCII letters. Unlike Fold, it does not depend on the toolchain's Unicode tables, so the ledger may call it.
+// LowerASCII converts ASCII letters to lower case. Unlike Fold, it does not depend on the toolchain's Unicode tables,
+// so the ledger may call it.
 func LowerASCII(text string) string {
 	var lowered []byte
 	for i := range len(text) {
@@ -47,7 +49,8 @@ func LowerASCII(text string) string {
 
 var unescaper = strings.NewReplacer(`\u0026`, "&", `\u003c`, "<", `\u003e`, ">", `\`, "")
 
-// SearchKey returns the form in which values in logs are compared. It ignores the case of ASCII letters, and JSON's escaping.
+// SearchKey normalizes a value for comparison with values in logs. It ignores the case of ASCII letters and JSON
+// escaping.
 func SearchKey(text string) string {
 	if strings.Contains(text, `\`) {
 		text = unescaper.Replace(text)
@@ -55,12 +58,12 @@ func SearchKey(text string) string {
 	return LowerASCII(text)
 }
 
-// SearchKeys returns the search keys of the values by which the row may identify a person, sorted.
+// SearchKeys returns the sorted search keys of all values in the row that may identify a person.
 func (r *SyncRow) SearchKeys() []string {
 	var keys []string
 	if r.Resource != "Group" {
 		keys = append(keys, SearchKey(string(r.ID)))
-		if !r.Changed { // The name in a successful write belongs to the user with that id.
+		if !r.Changed { // The name in a successful write belongs to the user with that ID.
 			keys = append(keys, SearchKey(r.Name))
 		}
 	}
@@ -74,8 +77,8 @@ func (r *SyncRow) SearchKeys() []string {
 	return slices.DeleteFunc(slices.Compact(keys), func(key string) bool { return key == "" || key == Erased })
 }
 
-// appendSearchKeys appends the search keys of the quoted strings and the e-mail addresses in a text. The text may be JSON, a filter, a message, or a
-// truncated part of one, so it is split at quotes and not parsed.
+// appendSearchKeys appends the search keys of the quoted strings and email addresses in text. The text may be JSON, a
+// filter, a message, or a truncated part of one, so it is split at quotes instead of being parsed.
 func appendSearchKeys(keys []string, text string) []string {
 	for text != "" {
 		var part string
@@ -102,8 +105,8 @@ func (r *SyncRow) DropRequest() {
 	r.Document, r.Operations, r.LeftOut = "", "", nil
 }
 
-// DropMention removes an erased person's value from a row about something else. Owners still need to know why a request failed, so the
-// detail stays unless it quotes the value.
+// DropMention removes an erased person's value from a row that is about another resource. Owners still need to know why
+// a request failed, so Detail is kept unless it quotes the value.
 func (r *SyncRow) DropMention(key string) {
 	r.DropRequest()
 	switch {
@@ -115,7 +118,7 @@ func (r *SyncRow) DropMention(key string) {
 	}
 }
 
-// Anonymize removes all values but the id from a row about an erased person.
+// Anonymize removes all values except the ID from a row about an erased person.
 func (r *SyncRow) Anonymize() {
 	r.DropRequest()
 	if r.Detail != "" {
@@ -126,7 +129,8 @@ func (r *SyncRow) Anonymize() {
 	}
 }
 
-// WithoutValues returns a copy of the error whose Detail is the stored text without quoted values and e-mail addresses.
+// WithoutValues returns a copy of the error whose Detail is in the stored wording, with quoted values and email
+// addresses removed.
 func (e *Error) WithoutValues() *Error {
 	next, stored := *e, e.StoredDetail()
 	next.Detail, next.Format, next.Args = stored, "", nil

@@ -10,36 +10,38 @@ import (
 	"domicile/internal/message"
 )
 
-// Kind says what went wrong in terms that every service can translate into its own protocol. Kinds cross the peer link and
-// live in remembered results, so their numbers are append-only.
+// Kind classifies an error, so that each service can translate it into its own protocol. Kinds are sent between nodes
+// and stored in command results, so the values must not be renumbered.
 type Kind uint8
 
 const (
-	// KindInternal is a fault of ours; its text is never shown.
+	// KindInternal is an internal error. Its message is never shown to the caller.
 	KindInternal Kind = 1 + iota
-	// KindInvalid is a request that can never succeed as it is; Field says where.
+	// KindInvalid means that the request is invalid and must be changed. Error.Field names the invalid field.
 	KindInvalid
-	// KindNotFound is a noun that is not there, or not there for this actor.
+	// KindNotFound means that the resource does not exist or is not visible to the caller.
 	KindNotFound
-	// KindConflict is a value that somebody else holds (userName, slug, domain, …).
+	// KindConflict means that the request conflicts with existing data, for example because a userName, slug or domain
+	// is taken.
 	KindConflict
-	// KindStale is an expected version that is not the present one.
+	// KindStale means that the expected version is not the current version.
 	KindStale
-	// KindUnauthenticated is a missing, unknown, expired or revoked credential.
+	// KindUnauthenticated means that the credential is missing, unknown, expired or revoked.
 	KindUnauthenticated
-	// KindForbidden is a known actor who may not do this.
+	// KindForbidden means that the caller is authenticated but lacks permission.
 	KindForbidden
-	// KindTooLarge is a request, or a result, over a stated bound.
+	// KindTooLarge means that a request or a result exceeds a limit.
 	KindTooLarge
-	// KindUnavailable is a passing state: no leader, node behind, queue full. RetryAfter says when to come back.
+	// KindUnavailable is a temporary failure, such as a missing leader, a lagging node or a full queue.
+	// Error.RetryAfter is the time to wait before retrying.
 	KindUnavailable
-	// KindExpired is a command whose deadline had passed when it reached the ledger; it was not applied.
+	// KindExpired means that the command's deadline had passed when it reached the ledger, so it was not applied.
 	KindExpired
-	// KindReplayed is a single-use thing (a sign-in transaction) used before.
+	// KindReplayed means that a single-use value, such as a sign-in transaction, was already used.
 	KindReplayed
-	// KindGone is what was there and is not kept any more.
+	// KindGone means that the data existed but is no longer retained.
 	KindGone
-	// KindMoved is about an organization that is in another cluster now.
+	// KindMoved means that the organization has moved to another cluster.
 	KindMoved
 )
 
@@ -49,35 +51,36 @@ var kindNames = [...]string{
 	KindUnavailable: "unavailable", KindExpired: "expired", KindReplayed: "replayed", KindGone: "gone", KindMoved: "moved",
 }
 
-// String names the kind for logs and metric labels.
+// String returns the kind's name for logs and metric labels.
 func (k Kind) String() string { return nameOf(k, kindNames[:]) }
 
-// Error is the one error that crosses packages. Detail is written for the person who can fix the request and holds no
-// secret; Err is the cause, for logs only.
+// Error is the error type that is passed between packages. Detail is written for the person who can fix the request,
+// and contains no secrets. Err is the underlying cause, and is only logged.
 type Error struct {
 	Kind       Kind
-	Field      string        // the attribute or parameter at fault, empty when none
-	Detail     string        // a sentence for the caller
-	Format     string        // of Detail; empty if Detail is a finished text
-	Args       []any         // of Format
-	RetryAfter time.Duration // with KindUnavailable: when to try again
-	Err        error         // the cause; never shown, never replicated
-	Also       []*Error      // what else is wrong with the same request, each at its own field; never replicated
+	Field      string        // the invalid attribute or parameter, if any
+	Detail     string        // message for the caller
+	Format     string        // format string of Detail; empty if Detail is a literal message
+	Args       []any         // arguments for Format
+	RetryAfter time.Duration // for KindUnavailable, how long to wait before retrying
+	Err        error         // underlying cause; never shown to the caller or replicated
+	Also       []*Error      // errors in other fields of the same request; never replicated
 }
 
-// Errorf returns an *Error of a kind about a field.
+// Errorf returns an *Error with the given kind and field, and a formatted Detail.
 func Errorf(kind Kind, field, format string, args ...any) *Error {
 	return &Error{Kind: kind, Field: field, Detail: fmt.Sprintf(format, args...), Format: format, Args: message.New(format, args...).Args}
 }
 
-// Unavailable returns a KindUnavailable error that asks the caller to come back after a while.
+// Unavailable returns a KindUnavailable error that tells the caller to retry after the given delay.
 func Unavailable(retry time.Duration, cause error, format string, args ...any) *Error {
 	e := Errorf(KindUnavailable, "", format, args...)
 	e.RetryAfter, e.Err = retry, cause
 	return e
 }
 
-// Message returns Detail for translation. An argument that is the name of the error's field, or its last part, becomes a message.Field.
+// Message returns Detail in translatable form. An argument that equals the error's field name, or its last component,
+// is converted to a message.Field.
 func (e *Error) Message() message.Message {
 	if e.Format == "" {
 		return message.Text(e.Detail)
@@ -91,8 +94,9 @@ func (e *Error) Message() message.Message {
 	return m
 }
 
-// JoinErrors returns several refusals of one request as one: the first, with the others beside it. What is not an *Error, or no fault of the
-// request, is returned alone.
+// JoinErrors combines the validation errors of one request. It returns the first error with the others in its Also
+// field, or nil if all errors are nil. If any error is not an *Error of kind KindInvalid or KindConflict, only that
+// error is returned.
 func JoinErrors(errs ...error) error {
 	var all []*Error
 	for _, err := range errs {
@@ -114,7 +118,7 @@ func JoinErrors(errs ...error) error {
 	return all[0]
 }
 
-// Error returns kind, field and detail, and the cause where there is one.
+// Error returns the kind, field, detail and cause as one string.
 func (e *Error) Error() string {
 	text := e.Kind.String()
 	if e.Field != "" {

@@ -1,11 +1,12 @@
 package directory
 
-// EventKind says what an event of the change feed tells. Numbers are append-only.
+// EventKind is the type of an event in the change feed. The values are stored and must not be renumbered.
 type EventKind uint8
 
 // The kinds of events.
 const (
-	// EventPlaceholder are none: the row is the place of what happened to an organization that is deleted.
+	// EventPlaceholder is not an event. It marks the position of a deleted organization's events, so that readers can
+	// resume from there.
 	EventPlaceholder   EventKind = 0
 	UserCreated        EventKind = 1
 	UserUpdated        EventKind = 2
@@ -14,7 +15,7 @@ const (
 	UserDeleted        EventKind = 5
 	UserRestored       EventKind = 6
 	UserErased         EventKind = 7
-	RoleChanged        EventKind = 8 // somebody's roles in the organization
+	RoleChanged        EventKind = 8 // a user's roles in the organization changed
 	GroupCreated       EventKind = 9
 	GroupUpdated       EventKind = 10
 	GroupDeleted       EventKind = 11
@@ -24,7 +25,7 @@ const (
 	TeamUpdated        EventKind = 15
 	TeamDeleted        EventKind = 16
 	TeamMemberAdded    EventKind = 17
-	TeamMemberChanged  EventKind = 18 // has another role there
+	TeamMemberChanged  EventKind = 18 // the member's role in the team changed
 	TeamMemberRemoved  EventKind = 19
 	SessionEnded       EventKind = 20
 
@@ -33,7 +34,7 @@ const (
 	OrganizationDeleted EventKind = 23
 
 	ConnectionCreated EventKind = 24
-	ConnectionUpdated EventKind = 25 // switched on or off, or to another issuer
+	ConnectionUpdated EventKind = 25 // enabled, disabled, or changed to another issuer
 	ConnectionDeleted EventKind = 26
 
 	OrganizationMoved EventKind = 27
@@ -52,7 +53,7 @@ var eventNames = [...]string{
 	OrganizationMoved: "organization.moved",
 }
 
-// String names the kind as applications know it.
+// String returns the event type as applications see it.
 func (k EventKind) String() string {
 	if int(k) < len(eventNames) {
 		return eventNames[k]
@@ -60,44 +61,46 @@ func (k EventKind) String() string {
 	return ""
 }
 
-// OutlivesOrganization reports whether rows of the kind stay when their organization is gone. They are in the region's feed only.
+// OutlivesOrganization reports whether rows of this kind remain after their organization is deleted or moved. Such rows
+// appear only in the region's feed.
 func (k EventKind) OutlivesOrganization() bool {
 	return k == EventPlaceholder || k == OrganizationDeleted || k == OrganizationMoved
 }
 
-// EventPosition is the place of an event in the feed of the region and of its organization. Its time tells it from an event that had the same
-// place before the region was restored from a backup.
+// EventPosition is the position of an event in the feeds of the region and of its organization. At distinguishes the
+// event from one that had the same Seq and Ordinal before the region was restored from a backup.
 type EventPosition struct {
 	Seq     uint64
 	Ordinal uint32
 	At      Time
 }
 
-// Before reports whether a place comes before another one.
+// Before reports whether p comes before other in the feed.
 func (p EventPosition) Before(other EventPosition) bool {
 	return p.Seq < other.Seq || p.Seq == other.Seq && p.Ordinal < other.Ordinal
 }
 
-// EventRow is one row of the feed: an event, or one for each of many people. Rows never change; erasing somebody puts others in their place.
+// EventRow is a row of the feed. It represents either a single event or the same event for each of many users. Rows are
+// immutable, so erasing a person replaces the affected rows.
 type EventRow struct {
-	EventPosition // of its first event
+	EventPosition // position of the row's first event
 	Organization  OrganizationID
 	Kind          EventKind
 	Actor         string
-	Request       string     // the id of the request that caused it, where one is known
-	Number        Number     // of the user or group that it is about; 0: of neither
-	ID            ResourceID // of what it is about: organization, user, group, team, session or connection
-	Name          string     // of the organization, group or team, as it is then; with SessionEnded the id of the user; a connection's issuer; the address moved to
-	User          *User      // as it is then; nil: the row is about no user, or the user is erased
-	Phone         *Phone     // what the user did about their telephone number; nil: nothing
-	Role          RoleID     // of people, in the organization or in the team
-	Roles         []RoleID   // of people: those that the operator added
-	People        []Number   // ascending; each of them is an event
-	Suspended     bool       // of an organization, as it is then; nobody signs in through the connection
-	Reference     string     // the reference id of the user, team or organization that it is about, as it is then
+	Request       string     // ID of the request that caused the event, if known
+	Number        Number     // number of the affected user or group; 0 for other resources
+	ID            ResourceID // ID of the affected organization, user, group, team, session or connection
+	Name          string     // name of the organization, group or team; user ID for SessionEnded; issuer of a connection; new URL after a move
+	User          *User      // the user at the time of the event; nil if the row is not about a user or the user was erased
+	Phone         *Phone     // the user's own phone record, if any
+	Role          RoleID     // role of the users in the organization or team
+	Roles         []RoleID   // custom roles of the users
+	People        []Number   // users in ascending order, with one event for each
+	Suspended     bool       // the organization is suspended or the connection is disabled
+	Reference     string     // reference ID of the user, team or organization at the time of the event
 }
 
-// EventCount counts the events of the row.
+// EventCount returns the number of events that the row represents.
 func (r *EventRow) EventCount() int {
 	if r.Kind == EventPlaceholder {
 		return 0
@@ -105,17 +108,17 @@ func (r *EventRow) EventCount() int {
 	return max(1, len(r.People))
 }
 
-// PositionOf is that of one of its events, counted from 0.
+// PositionOf returns the position of the row's i-th event, starting at 0.
 func (r *EventRow) PositionOf(i int) EventPosition {
-	return EventPosition{r.Seq, r.Ordinal + uint32(i), r.At} //nolint:gosec // as many as Ordinal counts
+	return EventPosition{r.Seq, r.Ordinal + uint32(i), r.At}
 }
 
-// LastPosition is the place of the last event of the row.
+// LastPosition returns the position of the row's last event.
 func (r *EventRow) LastPosition() EventPosition {
 	return r.PositionOf(max(1, r.EventCount()) - 1)
 }
 
-// Size is about how many bytes of memory the row takes.
+// Size returns the approximate memory usage of the row, in bytes.
 func (r *EventRow) Size() int {
 	size := 256 + len(r.Name) + len(r.Reference) + 4*len(r.People)
 	if r.User != nil {
@@ -124,11 +127,11 @@ func (r *EventRow) Size() int {
 	return size
 }
 
-// How long events are kept, and how many MiB of them for each organization, unless the operator chooses.
+// Default retention period of events, and default size of an organization's feed in MiB.
 const (
 	defaultEventDays      = 30
 	defaultEventMegabytes = 8
 )
 
-// MaxFullFeeds bounds the events of a whole cluster: to as much as this many organizations may have.
+// MaxFullFeeds limits the total size of a cluster's events to this multiple of the limit per organization.
 const MaxFullFeeds = 128

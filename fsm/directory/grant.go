@@ -2,26 +2,27 @@ package directory
 
 import "cmp"
 
-// Grant is what a person was given by hand: a membership of a team, another role in one, or a role in the organization. What follows
-// from the identity provider's groups is never stored.
+// Grant is access that a user was given manually: a team membership, a role override in a team, or a role in the
+// organization. Access that is derived from the identity provider's groups is never stored.
 type Grant struct {
-	Organization OrganizationID // the ledger fills it in
+	Organization OrganizationID // set by the ledger
 	User         Number
-	Team         TeamID // empty: a role in the organization
-	Override     bool   // it replaces the role that the team's other sources give, up or down, and ends with the last of them
+	Team         TeamID // empty for a role in the organization
+	Override     bool   // raises or lowers the role from the user's other sources of team membership, and ends with the last of them
 	Role         RoleID
-	Expires      Time // 0: never
+	Expires      Time // 0 means never
 
-	Converted bool // it stands for what groups gave a person who was taken from the identity provider, or who lost it
+	Converted bool // substitutes for access from groups, after the user was detached from the IdP or lost that access
 	Created   Time
-	Actor     string // who gave it
-	Loss      uint64 // from which it was given back
+	Actor     string // who created the grant
+	Loss      uint64 // seq of the loss that the grant was restored from, if any
 }
 
-// Expired reports whether the grant has ended at now.
+// Expired reports whether the grant has expired at now.
 func (g *Grant) Expired(now Time) bool { return g.Expires != 0 && now >= g.Expires }
 
-// Validate checks the role and the end against where they are given.
+// Validate checks that the role and the Override flag are valid for the grant's scope, which is a team or the
+// organization.
 func (g *Grant) Validate() error {
 	switch {
 	case g.Team != "" && !g.Role.IsTeamRole():
@@ -34,15 +35,18 @@ func (g *Grant) Validate() error {
 	return nil
 }
 
-// Bounds of what is given by hand in an organization.
+// Limits on an organization's manual grants.
 const (
 	MaxGrants      = 200_000
-	MaxGrantsBatch = 1000 // in one command
+	MaxGrantsBatch = 1000 // per command
 )
 
-// CompareGrants orders grants by person and by what they are about. 0 is a grant about the same, which a later one replaces: in a team a person
-// has one membership and one override; in the organization one ranked role, and each of the others once. What stands for groups is beside what
-// a person gave, which stays when the groups count again. One of a person alone is before all others of that person.
+// CompareGrants orders grants by user and then by scope. It returns 0 for grants that replace each other. In each team,
+// a user has at most one membership and one override. In the organization, a user has at most one ranked role, and each
+// custom role at most once.
+//
+// Converted grants are separate from other grants, which therefore remain when the user's groups apply again. A Grant
+// with only User set sorts first among that user's grants.
 func CompareGrants(a, b *Grant) int {
 	switch {
 	case a.User != b.User:

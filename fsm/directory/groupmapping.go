@@ -5,18 +5,18 @@ import (
 	"strings"
 )
 
-// Rules are access settings made ready for Derive. They never change.
+// Rules is the compiled form of AccessSettings that Derive uses. It is immutable.
 type Rules struct {
 	settings  *AccessSettings
 	roles     map[ResourceID][]RoleID
-	teams     map[ResourceID][]GroupTeam // Manual
-	byTeam    map[TeamID][]GroupTeam     // Manual
-	names     map[string]bool            // Auto: of the filter, without those with a *
+	teams     map[ResourceID][]GroupTeam // by group; Manual mode only
+	byTeam    map[TeamID][]GroupTeam     // by team; Manual mode only
+	names     map[string]bool            // filter names without a wildcard; Auto mode only
 	patterns  []string
 	converted bool // see WithConverted
 }
 
-// NewRules makes the settings of an organization ready.
+// NewRules compiles an organization's access settings.
 func NewRules(settings *AccessSettings) *Rules {
 	r := &Rules{settings: settings}
 	active := settings.ActiveRules()
@@ -47,25 +47,27 @@ func NewRules(settings *AccessSettings) *Rules {
 	return r
 }
 
-// WithConverted returns rules by which groups also count for people who were taken from the identity provider, as they did up to v0.3.
+// WithConverted returns a copy of r in which groups also apply to users who were detached from the identity provider,
+// as they did up to v0.3.
 func (r *Rules) WithConverted() *Rules {
 	all := *r
 	all.converted = true
 	return &all
 }
 
-// GroupsApplyTo reports whether the identity provider's groups count for a person.
+// GroupsApplyTo reports whether the identity provider's groups give the user access.
 func (r *Rules) GroupsApplyTo(user *User) bool { return user.Source == SourceSCIM || r.converted }
 
-// Settings returns what the rules were made of.
+// Settings returns the settings that r was compiled from.
 func (r *Rules) Settings() *AccessSettings { return r.settings }
 
-// HasAutoTeam reports whether a group makes a team by itself: in Auto mode, if it passes the filter.
+// HasAutoTeam reports whether the group has an automatic team. That requires Auto mode and a group name that matches
+// the filter.
 func (r *Rules) HasAutoTeam(group *Group) bool {
 	return !r.settings.Waiting && r.settings.Mode == AccessAuto && group.Source == SourceSCIM && r.MatchesFilter(group.DisplayNameKey)
 }
 
-// TeamOf returns the team that a group makes by itself.
+// TeamOf returns the group's automatic team, if it has one.
 func (r *Rules) TeamOf(group *Group) (TeamID, bool) {
 	if !r.HasAutoTeam(group) {
 		return "", false
@@ -73,13 +75,13 @@ func (r *Rules) TeamOf(group *Group) (TeamID, bool) {
 	return group.Team, true
 }
 
-// MatchesFilter reports whether the filter lets a group of this folded name make a team.
+// MatchesFilter reports whether a folded group name matches the filter.
 func (r *Rules) MatchesFilter(name string) bool {
 	return len(r.names)+len(r.patterns) == 0 || r.names[name] ||
 		slices.ContainsFunc(r.patterns, func(pattern string) bool { return matchPattern(pattern, name) })
 }
 
-// TargetsOf returns the teams and roles that the members of a group have because of it.
+// TargetsOf returns the teams and roles that the group is mapped to.
 func (r *Rules) TargetsOf(group *Group) (targets struct {
 	Teams []GroupTeam
 	Roles []RoleID
@@ -94,10 +96,10 @@ func (r *Rules) TargetsOf(group *Group) (targets struct {
 	return targets
 }
 
-// MappingsTo returns the mappings that lead to a team in Manual mode.
+// MappingsTo returns the mappings that target the team in Manual mode.
 func (r *Rules) MappingsTo(team TeamID) []GroupTeam { return r.byTeam[team] }
 
-// DefaultRole returns what everybody is in the organization at least.
+// DefaultRole returns the minimum role of every user in the organization.
 func (r *Rules) DefaultRole() RoleID { return r.settings.ActiveRules().defaultRole() }
 
 func (r *Rules) teamRole() RoleID { return r.settings.ActiveRules().teamRole() }

@@ -5,21 +5,23 @@ import (
 	"strings"
 )
 
-// Imported is what the ledger keeps of a user or group that came from another service.
+// Imported holds additional data about a user or group that was imported from another service.
 type Imported struct {
 	Organization OrganizationID
 	ID           ResourceID
 	Group        bool
-	// SCIMID is the id by which the identity provider knows the resource; empty: ID. It never becomes ID, which is unique in the region:
-	// a user and a group may both have been 1, and so may the users of two organizations.
+	// SCIMID is the ID by which the identity provider knows the resource. If it is empty, the provider uses ID. It
+	// cannot serve as ID, which must be unique in the region: a user and a group, or users of two organizations, may
+	// have had the same ID in the source.
 	SCIMID string
-	// AwaitsProvisioning says that the person becomes the identity provider's when it creates a user with their address.
+	// AwaitsProvisioning means that the identity provider takes over this user when it creates a user with the same
+	// email address.
 	AwaitsProvisioning bool
 	// UnverifiedEmail is the address that the source had not verified. It is empty if there is none, or if it was verified since.
 	UnverifiedEmail string
 }
 
-// SCIMPath is the base path at which an organization's identity provider called the service that it had before.
+// SCIMPath is the SCIM base path that an organization's identity provider used with the previous service.
 type SCIMPath struct{ Path string }
 
 const (
@@ -27,7 +29,7 @@ const (
 	maxSCIMPath = 200
 )
 
-// ValidateSCIMID wants an id that stands in JSON as it is, and in a path as one segment.
+// ValidateSCIMID checks that id needs no escaping in JSON and can be used as a single URL path segment.
 func ValidateSCIMID(id string) error {
 	isInvalid := func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune(`"\/%?#`, r) }
 	if id == "" || len(id) > maxSCIMID || id[0] == '.' || strings.HasPrefix(id, "bulkId:") || strings.ContainsFunc(id, isInvalid) {
@@ -36,13 +38,14 @@ func ValidateSCIMID(id string) error {
 	return nil
 }
 
-// reservedPathRoots are the first segments of the service's own paths.
+// reservedPathRoots lists the first segments of the service's own URL paths.
 var reservedPathRoots = []string{
 	".well-known", "account", "api", "auth", "backchannel-logout", "console", "enter", "frontchannel-logout", "language", "login", "logout",
 	"oauth", "oidc", "organizations", "region", "revoke", "signin-oidc", "static",
 }
 
-// ValidateSCIMPath wants "/" or a path without a slash at its end. Below the service's own paths it must have a segment that none of them has.
+// ValidateSCIMPath checks that path is "/" or an absolute path without a trailing slash. A path under one of the
+// reserved roots must contain a "scim" or "scim2" segment, so that it cannot collide with the service's own paths.
 func ValidateSCIMPath(path string) error {
 	if path == "/" {
 		return nil

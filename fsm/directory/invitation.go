@@ -1,19 +1,21 @@
 package directory
 
-// Invitation is open until the invited person signs in or sets up credentials. If it expires, the person is erased.
+// Invitation is a pending invitation. It ends when the invited user signs in or sets up credentials. If it expires, the
+// user is erased.
 type Invitation struct {
 	Organization OrganizationID
 	User         ResourceID
-	Sent         Time // when the link was last mailed
-	Expires      Time // 0: never
+	Sent         Time // when the link was last emailed
+	Expires      Time // 0 means never
 	Actor        string
 }
 
-// Expired reports whether the invitation is over at now.
+// Expired reports whether the invitation has expired at now.
 func (i *Invitation) Expired(now Time) bool { return i.Expires != 0 && now >= i.Expires }
 
-// InvitationResendInterval is how long after one mail with the link another may be asked for.
+// InvitationResendInterval is the minimum time between two emails for the same invitation.
 const InvitationResendInterval = Time(60_000_000)
 
-// ReinviteConfirmationPeriod is for how long inviting somebody whom the identity provider deactivated or deleted wants an owner's confirmation.
+// ReinviteConfirmationPeriod is how long after the identity provider deactivates or deletes a user an owner must
+// confirm any new invitation for that user.
 const ReinviteConfirmationPeriod = 30 * day

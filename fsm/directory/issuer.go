@@ -8,7 +8,8 @@ import (
 	"domicile/internal/idp"
 )
 
-// Hosts of Microsoft Entra ID. Issuers of its version 1.0 have a host of their own, while authority and endpoints have not.
+// Hosts of Microsoft Entra ID. Version 1.0 uses a separate host for its issuers, but not for its authority and
+// endpoints.
 const (
 	entraHost   = "login.microsoftonline.com"
 	entraV1Host = "sts.windows.net"
@@ -16,8 +17,8 @@ const (
 	entraConsumers = "9188040d-6c67-4c5b-b112-36a304b66dad"
 )
 
-// CheckAuthority refuses an authority at which every tenant of the provider signs in: then anybody could be anybody. The
-// error is of KindInvalid, field "issuer", and says what to use instead.
+// CheckAuthority rejects multi-tenant authorities, because they would let an account from any tenant impersonate a
+// user. The error has kind KindInvalid and field "issuer", and explains what to use instead.
 func CheckAuthority(authority string) error {
 	u, err := url.Parse(authority)
 	if err != nil {
@@ -39,9 +40,10 @@ func CheckAuthority(authority string) error {
 	return nil
 }
 
-// ResolveIssuer returns the issuer of a connection whose owner typed an authority where a discovery document names an issuer:
-// the document's, which may differ by a slash at the end only. Entra ID's may differ more: version 1.0 has a host of its own
-// for the same tenant, and a tenant that was named by a domain gets its id. The error is of KindInvalid, field "issuer".
+// ResolveIssuer compares the authority that an owner entered with the issuer in the discovery document, and returns the
+// issuer if they match. They may differ only by a trailing slash, with two exceptions for Entra ID: version 1.0 issuers
+// use a different host, and a tenant that was entered as a domain is replaced by its ID. The error has kind KindInvalid
+// and field "issuer".
 func ResolveIssuer(authority, issuer string) (string, error) {
 	if err := CheckAuthority(authority); err != nil {
 		return "", err
@@ -58,7 +60,7 @@ func ResolveIssuer(authority, issuer string) (string, error) {
 
 const maxIssuerInError = 200
 
-// isEntraAlias reports whether Entra ID answers for an authority with an issuer that is spelt otherwise.
+// isEntraAlias reports whether issuer is the alternative URL that Entra ID reports for authority.
 func isEntraAlias(authority, issuer string) bool {
 	authorityURL, err := url.Parse(authority)
 	if err != nil || authorityURL.Scheme != "https" || authorityURL.Host != entraHost {
@@ -80,7 +82,8 @@ func isEntraAlias(authority, issuer string) bool {
 	}
 }
 
-// entraTenant splits the path of an Entra authority or issuer: the tenant, and what follows without slashes at its ends.
+// entraTenant splits the path of an Entra ID authority or issuer into the tenant and the rest, without leading or
+// trailing slashes.
 func entraTenant(u *url.URL) (tenant, rest string) {
 	tenant, rest, _ = strings.Cut(strings.Trim(u.Path, "/"), "/")
 	return strings.ToLower(tenant), rest
@@ -100,11 +103,11 @@ func isGUID(s string) bool {
 	return true
 }
 
-// IsEntraV1 reports whether an issuer is of version 1.0 of Microsoft Entra ID.
+// IsEntraV1 reports whether issuer is a version 1.0 issuer of Microsoft Entra ID.
 func IsEntraV1(issuer string) bool { return strings.HasPrefix(issuer, "https://"+entraV1Host+"/") }
 
-// DiscoveryURL is where an issuer's discovery document is (OpenID Connect Discovery §4). Entra ID keeps those of its
-// version 1.0 at the authority of the same tenant.
+// DiscoveryURL returns the URL of an issuer's discovery document (OpenID Connect Discovery §4). For version 1.0
+// issuers, Entra ID serves the document from the tenant's authority.
 func DiscoveryURL(issuer string) string {
 	base := strings.TrimSuffix(issuer, "/")
 	if tenant, ok := strings.CutPrefix(base, "https://"+entraV1Host+"/"); ok && isGUID(tenant) {

@@ -2,22 +2,23 @@ package directory
 
 import "slices"
 
-// KeyKind says who has a key. Numbers are append-only.
+// KeyKind distinguishes API keys from the keys in links. The values are stored and must not be renumbered.
 type KeyKind uint8
 
 const (
-	// KeyAPI is sent by a program with each request.
+	// KeyAPI is an API key, which a program sends with each request.
 	KeyAPI KeyKind = 0
-	// KeySetupLink is in a link for somebody without an account, who sets up the organization's identity provider: a set-up link.
+	// KeySetupLink is the key in a setup link, which lets an outside administrator without an account configure the
+	// organization's identity provider.
 	KeySetupLink KeyKind = 1
-	// KeyConsoleLink is in a link that opens the console once, with the rights of the person who made the link.
+	// KeyConsoleLink is the key in a single-use link that opens the console with the permissions of the link's creator.
 	KeyConsoleLink KeyKind = 2
 )
 
 const (
-	// MaxKeys bounds the keys of each kind that an organization has, and those of the region itself.
+	// MaxKeys is the maximum number of keys of each kind, per organization and for the region itself.
 	MaxKeys = 100
-	// MaxKeyLifetime is how far away the end of a key may be: five years.
+	// MaxKeyLifetime is the maximum lifetime of a key, five years.
 	MaxKeyLifetime Time = 5 * 366 * 24 * 3600 * 1_000_000
 
 	maxKeyPermissions   = 50
@@ -26,43 +27,46 @@ const (
 	maxReturnURL        = 2048
 )
 
-// Prefixes of the actors that are keys and people. The id follows.
+// Prefixes of the actor strings for keys and users. The prefix is followed by the ID.
 const (
 	ActorKeyPrefix  = "key:"
 	ActorUserPrefix = "user:"
 )
 
-// Key opens the API, or the console in a browser, for callers that are not users of the directory. The ledger has a hash, never the key.
+// Key gives access to the API or the console to callers that are not users in the directory. The ledger stores only a
+// hash of the secret.
 type Key struct {
 	ID           KeyID
-	Organization OrganizationID // that it belongs to; "": the region
+	Organization OrganizationID // empty for a key of the region
 	Hash         Hash
 	Kind         KeyKind
 	KeyFields
-	Actor    string // who made it, as the ledger calls them
+	Actor    string // actor who created the key
 	Created  Time
-	Opened   Time   // of a link: when it opened a browser first; 0: not yet
-	LastUsed Time   // 0: never; up to a while behind, because uses are written in batches
-	LastIP   string // from where it was used last
+	Opened   Time   // for links, when the link was first opened; 0 if not yet
+	LastUsed Time   // 0 if never used; may lag, because uses are recorded in batches
+	LastIP   string // IP address of the last use
 }
 
-// KeyFields is what is chosen about a key.
+// KeyFields holds the fields that are set when a key is created.
 type KeyFields struct {
 	Name          string
-	Hint          string           // its last four characters, so that people can tell keys apart
-	Rights        []string         // as of the console; none: all that its maker may, of a browser's only
-	Organizations []OrganizationID // of a region's key: those that it is limited to; none: all
-	ReturnURL     string           // of a set-up link: where it leads in the end; "": nowhere
+	Hint          string           // last four characters of the key, to help users identify it
+	Rights        []string         // permissions; only a console link can have none, and then has all of its creator's
+	Organizations []OrganizationID // organizations that a key of the region is restricted to; empty means all
+	ReturnURL     string           // where a setup link redirects when setup is complete; optional
 	Expires       Time
-	Attributes    []string // of people, which it gets
+	Attributes    []string // user attributes that the key can read
 
-	// Creators are the actors that the key descends from: first a person or the operator, last its own creator. It is empty below level 10.
+	// Creators is the chain of actors that led to the key. It starts with a user or the operator, and ends with the
+	// key's direct creator. It is empty below level 10.
 	Creators []string
-	// SeparateOwners is false for keys that were created below level 10. Their right people:write includes owners:write.
+	// SeparateOwners is false for keys that were created below level 10. For those keys, people:write implies
+	// owners:write.
 	SeparateOwners bool
 }
 
-// EffectivePermissions returns the key's rights, including those that it has because of its age.
+// EffectivePermissions returns the key's permissions, including owners:write if it is implied (see SeparateOwners).
 func (k *Key) EffectivePermissions() []string {
 	if k.SeparateOwners || !slices.Contains(k.Rights, "people:write") || slices.Contains(k.Rights, "owners:write") {
 		return k.Rights
@@ -70,10 +74,10 @@ func (k *Key) EffectivePermissions() []string {
 	return append(slices.Clip(k.Rights), "owners:write")
 }
 
-// Expired reports whether the key is past its life at now.
+// Expired reports whether the key has expired at now.
 func (k *Key) Expired(now Time) bool { return now >= k.Expires }
 
-// Validate checks what was chosen about a key that is made now.
+// Validate validates a key that is being created at now.
 func (k *Key) Validate(now Time) error {
 	switch {
 	case k.Kind > KeyConsoleLink:
@@ -99,5 +103,6 @@ func (k *Key) Validate(now Time) error {
 	return nil
 }
 
-// ValidateReturnURL wants what a redirect URI has to be. The ledger does not repeat it: toolchains read web addresses differently.
+// ValidateReturnURL applies the rules for redirect URIs to a return URL. The ledger does not call it, because URL
+// parsing differs between Go releases.
 func ValidateReturnURL(uri string) error { return validateRedirect("return_url", uri) }

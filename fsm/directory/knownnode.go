@@ -1,17 +1,17 @@
 package directory
 
-// KnownNode is a node that has been a member of the region, by the name in its certificate. Nobody joins under a name that an operator
-// has removed, until an operator lets it in again.
+// KnownNode is a current or former node of the region, identified by the name in its certificate. After an operator
+// removes a node, no node can join under that name until an operator allows it again.
 type KnownNode struct {
 	Name    string
 	Joined  Time
-	Removed Time   // 0: it was not
+	Removed Time   // 0 if the node was not removed
 	Actor   string // who removed it
 }
 
-// MaxKnownNodes bounds how many names a region remembers. Beyond it the one that was removed longest ago is forgotten: its certificate
-// has mostly expired.
+// MaxKnownNodes is the maximum number of node names that a region tracks. Beyond that, the node that was removed
+// longest ago is dropped, since its certificate has probably expired.
 const MaxKnownNodes = 10_000
 
-// MaxNodeName bounds a node's name, in bytes, as certificates do.
+// MaxNodeName is the maximum length of a node name in bytes. Certificates have the same limit.
 const MaxNodeName = 63

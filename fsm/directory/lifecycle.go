@@ -5,31 +5,32 @@ import (
 	"strings"
 )
 
-// MaxConvert bounds the users that one command converts.
+// MaxConvert is the maximum number of users that one command can convert.
 const MaxConvert = 3000
 
-// Rename is one step of converting user names to e-mail addresses.
+// Rename describes the change of one user's name to their email address.
 type Rename struct {
 	User *User
-	To   string // the folded address, which becomes userName and its key
+	To   string // folded email address, which becomes UserName and UserNameKey
 }
 
-// RenameCollision is why a user cannot be renamed: With keeps, or is about to get, the address.
+// RenameCollision describes why User cannot be renamed: the user With already has Address as a user name, or is about
+// to get it.
 type RenameCollision struct {
 	Address string
 	User    *User
 	With    *User
 }
 
-// RenameTarget returns the address that the user would be called by, and false where there is nothing to do: the name is the
-// primary address already, there is no address, or it is the root user.
+// RenameTarget returns the email address that the user would be renamed to. It returns false if the user name already
+// is the primary address, if the user has no address, or if the user is the root user.
 func (u *User) RenameTarget() (string, bool) {
 	to := u.Email()
 	return to, to != "" && to != u.UserNameKey && u.Source != SourceRoot
 }
 
-// ReplaceUserName returns a canonical SCIM document with another userName at its top level, and false (and the document as
-// it is) where it has none or is not a JSON object.
+// ReplaceUserName replaces the top-level userName in a canonical SCIM document. If the document has no userName or is
+// not a JSON object, it returns the document unchanged and false.
 func ReplaceUserName(attributes, name string) (string, bool) {
 	from, to, ok := findTopLevelString(attributes, "userName")
 	if !ok {
@@ -38,7 +39,7 @@ func ReplaceUserName(attributes, name string) (string, bool) {
 	return attributes[:from] + quote(name) + attributes[to:], true
 }
 
-// WithDisplayName returns a canonical SCIM document of a user with another displayName.
+// WithDisplayName returns a user's canonical SCIM document with displayName set to name.
 func WithDisplayName(attributes, name string) string {
 	if from, to, ok := findTopLevelString(attributes, "displayName"); ok {
 		return attributes[:from] + quote(name) + attributes[to:]
@@ -49,7 +50,7 @@ func WithDisplayName(attributes, name string) string {
 	return attributes
 }
 
-// WithActive returns a canonical SCIM document of a user with another value of active.
+// WithActive returns a user's canonical SCIM document with its active attribute set to the given value.
 func WithActive(attributes string, active bool) string {
 	from, to := ":true", ":false"
 	if active {
@@ -63,7 +64,7 @@ func WithActive(attributes string, active bool) string {
 	return attributes
 }
 
-// WithEmail returns a canonical SCIM document of a user with one e-mail address, in place of all that it has.
+// WithEmail returns a user's canonical SCIM document with all email addresses replaced by the given one.
 func WithEmail(attributes, address string) string {
 	emails := `"emails":[{"value":` + quote(address) + `,"type":"work","primary":true}]`
 	for text, end := range topLevelStrings(attributes) {
@@ -77,7 +78,7 @@ func WithEmail(attributes, address string) string {
 	return attributes
 }
 
-// arrayEnd returns the position after the JSON list that begins at i.
+// arrayEnd returns the position after the JSON array that starts at i.
 func arrayEnd(s string, i int) int {
 	for depth := 0; i < len(s); i++ {
 		switch s[i] {
@@ -94,7 +95,7 @@ func arrayEnd(s string, i int) int {
 	return len(s)
 }
 
-// findTopLevelString finds the text that a member of a JSON object has.
+// findTopLevelString returns the start and end position of the string value of a top-level member of a JSON object.
 func findTopLevelString(s, member string) (from, to int, ok bool) {
 	for text, end := range topLevelStrings(s) {
 		if text != `"`+member+`"` {
@@ -107,7 +108,8 @@ func findTopLevelString(s, member string) (from, to int, ok bool) {
 	return 0, 0, false
 }
 
-// topLevelStrings iterates over the strings that stand directly in a JSON object, names and values alike, and where each ends.
+// topLevelStrings returns an iterator over the top-level strings of a JSON object, both names and values, with their
+// end positions.
 func topLevelStrings(s string) iter.Seq2[string, int] {
 	return func(yield func(string, int) bool) {
 		depth := 0
@@ -143,7 +145,7 @@ func stringEnd(s string, start int) int {
 	return len(s)
 }
 
-// findStringValue finds the JSON string that follows a key which ends at i.
+// findStringValue returns the start and end position of the string value that follows the member name ending at i.
 func findStringValue(s string, i int) (from, to int, ok bool) {
 	rest := strings.TrimLeft(s[i:], " \t\r\n")
 	if !strings.HasPrefix(rest, ":") {
@@ -157,7 +159,7 @@ func findStringValue(s string, i int) (from, to int, ok bool) {
 	return from, stringEnd(s, from), true
 }
 
-// quote returns a JSON string in which only what JSON demands is escaped, as canonical documents have them.
+// quote encodes s as a JSON string in canonical form, which escapes only the characters that JSON requires.
 func quote(s string) string {
 	const hex = "0123456789abcdef"
 	var b strings.Builder

@@ -45,7 +45,7 @@ func TestWithEmail(t *testing.T) {
 	}
 }
 
-// FuzzReplaceUserName: whatever the document is, the result is as valid as it was and differs in the name only.
+// FuzzReplaceUserName checks that valid JSON stays valid, and that only the user name changes.
 func FuzzReplaceUserName(f *testing.F) {
 	f.Add(`{"schemas":["urn:a"],"userName":"a","name":{"userName":"b"}}`, "ann@x")
 	f.Add(`{"a\"":[{"b":"\\"}],"userName":"a"}`, "a\"\\\x00\n\u2028é")
@@ -62,7 +62,7 @@ func FuzzReplaceUserName(f *testing.F) {
 			t.Fatalf("%s is no JSON any more: %s: %v", document, got, err)
 		}
 		if strings.Count(document, `"userName"`) > 1 {
-			return // of two equal names a decoder takes the last
+			return // with duplicate keys, the decoder uses the last one
 		}
 		var written string
 		if err := json.Unmarshal(after["userName"], &written); err != nil || written != name {
@@ -106,7 +106,7 @@ func TestSyncMethod_namesRoundTrip(t *testing.T) {
 	}
 }
 
-// The widest row that somebody may send fits after Fit, and what fits stays as it is.
+// Truncate must bring an oversized row within all limits, and must not change a row that is already within them.
 func TestSyncRow_Truncate(t *testing.T) {
 	long := strings.Repeat("é", 5000)
 	list := make([]string, 99)

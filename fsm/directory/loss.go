@@ -6,69 +6,71 @@ import (
 	"strings"
 )
 
-// Loss is what the identity provider, or one person, took away in one go. Who lost what is kept apart, as Lost, and how, as Taking.
+// Loss is a series of revocations that the identity provider or a single actor performed in quick succession. The
+// details are stored separately: a LossFact records who lost what, and a LossStep records how.
 type Loss struct {
-	Seq   uint64 // of its first command
+	Seq   uint64 // seq of the first command
 	Begun Time
 	Last  Time
-	Actor string // who began it
+	Actor string // actor of the first command
 
-	People      int  // who lost something, each once
-	Memberships int  // of groups
-	Notified    bool // it was much at once: owner and operator know
-	Partial     bool // some of its facts were dropped, because the organization had too many
+	People      int  // number of distinct users affected
+	Memberships int  // number of group memberships lost
+	Notified    bool // the loss exceeded the Guard, and the owner and operator were notified
+	Partial     bool // some facts were dropped because the organization reached its limit
 
-	Restored   int    // memberships that stand beside the provider's facts
-	Regranted  int    // teams and roles that were given back by hand
-	RestoredBy string // who did that last
+	Restored   int    // number of restored group memberships, which are stored apart from the IdP's
+	Regranted  int    // number of teams and roles that were restored as grants
+	RestoredBy string // actor of the most recent restore
 
-	Steps uint32 // how many there were; those before the sixth level were not kept
+	Steps uint32 // number of steps; they were not recorded before level 6
 }
 
-// LossFact is one fact of a loss: somebody's place in a group, a team or role, or the account itself.
+// LossFact records one thing that a user lost: a group membership, a team, a role, or the account itself.
 type LossFact struct {
 	User  Number
-	Group Number // or one of those below
-	Step  uint32 // by which it was lost; 0: not kept
+	Group Number // a group number, or one of the constants below
+	Step  uint32 // number of the LossStep; 0 if it was not recorded
 }
 
-// What stands in place of a group where something else was taken away. Numbers of groups lie between them.
+// Special values of LossFact.Group for losses other than group memberships. Real group numbers lie between these
+// values.
 const (
-	LostActiveStatus Number = 0         // the person was deactivated
-	LostAccess       Number = 1<<32 - 2 // a team or a role, which the Taking names
-	LostAccount      Number = 1<<32 - 1 // the person was deleted
+	LostActiveStatus Number = 0         // the user was deactivated
+	LostAccess       Number = 1<<32 - 2 // the user lost the team or role that the LossStep names
+	LostAccount      Number = 1<<32 - 1 // the user was deleted
 )
 
-// IsMembership reports whether a place in a group was lost.
+// IsMembership reports whether the user lost a group membership.
 func (l LossFact) IsMembership() bool {
 	return l.Group != LostActiveStatus && l.Group != LostAccess && l.Group != LostAccount
 }
 
-// IsTeamOrRole reports whether a team or a role was lost.
+// IsTeamOrRole reports whether the user lost a team or a role.
 func (l LossFact) IsTeamOrRole() bool { return l.Group == LostAccess }
 
-// LossStep is a step of a loss: what one command took from people, the same from each of them.
+// LossStep is one step of a loss, in which a single command took the same access from one or more users.
 type LossStep struct {
 	Loss    uint64
-	Number  uint32 // from 1
+	Number  uint32 // position within the loss, starting at 1
 	At      Time
 	Actor   string
 	Request string
-	People  int // facts of it that are kept
+	People  int // number of stored facts that refer to this step
 
 	Cause        LossCause
-	Group        Number // that was left, deleted or renamed, or led to what was lost; 0: none
-	GroupName    string // before
-	NewGroupName string // the group's name since, with LossRenamed
-	Filter       string // by which the group makes no team now
+	Group        Number // group that was left, deleted, renamed or mapped to the lost access; 0 if none
+	GroupName    string // the group's name before the change
+	NewGroupName string // the group's new name, for LossRenamed
+	Filter       string // the filter that now excludes the group
 
-	Team     TeamID // with LostAccess; empty: a role in the organization
+	Team     TeamID // for LostAccess; empty for a role in the organization
 	TeamName string
-	TeamKey  string // of the name
+	TeamKey  string // folded TeamName
 	Role     RoleID
 }
 
-// IsCoveredBy reports whether somebody with an access has what was lost, or more.
+// IsCoveredBy reports whether a includes the revoked team or role, at the same or a higher rank.
 func (t *LossStep) IsCoveredBy(a Access) bool {
 	if t.Team == "" {
 		return slices.Contains(a.Roles, t.Role) || t.Role.Rank() > 0 && a.Role.Rank() >= t.Role.Rank()
@@ -76,14 +78,14 @@ func (t *LossStep) IsCoveredBy(a Access) bool {
 	return slices.ContainsFunc(a.Teams, func(team TeamAccess) bool { return team.ID == t.Team && team.Role.Rank() >= t.Role.Rank() })
 }
 
-// LossSelector says which facts of a loss are meant. The zero value is all.
+// LossSelector selects facts of a loss. The zero value selects all facts.
 type LossSelector struct {
-	Groups []Number // through which something was lost
+	Groups []Number // groups through which access was lost; empty means any
 	From   Time
-	Until  Time // 0: to the end
+	Until  Time // 0 means no upper limit
 }
 
-// Matches reports whether a fact is meant. Of one whose taking was not kept, the time is that of the loss.
+// Matches reports whether p selects the fact. If the fact's step was not recorded, the start time of the loss is used.
 func (p *LossSelector) Matches(loss *Loss, fact LossFact, step *LossStep) bool {
 	at, group := loss.Begun, fact.Group
 	if step != nil {
@@ -92,25 +94,25 @@ func (p *LossSelector) Matches(loss *Loss, fact LossFact, step *LossStep) bool {
 	return at >= p.From && (p.Until == 0 || at <= p.Until) && (len(p.Groups) == 0 || slices.Contains(p.Groups, group))
 }
 
-// LossCause says what took something away. Numbers are append-only.
+// LossCause is the cause of a LossStep. The values are stored and must not be renumbered.
 type LossCause uint8
 
 // The causes of losses.
 const (
 	LossOther        LossCause = 0
-	LossLeft         LossCause = 1 // the identity provider took people out of a group
+	LossLeft         LossCause = 1 // the identity provider removed users from a group
 	LossGroupDeleted LossCause = 2
 	LossDeactivated  LossCause = 3
 	LossDeleted      LossCause = 4
 	LossRenamed      LossCause = 5
 	LossFilter       LossCause = 6
 	LossRules        LossCause = 7
-	LossMapping      LossCause = 8 // a group leads there no more
+	LossMapping      LossCause = 8 // a group is no longer mapped to the team or role
 	LossManual       LossCause = 9
 	LossTeamDeleted  LossCause = 10
 )
 
-// LossFormats say what took something away, with the values that LossStep.Describe gives.
+// LossFormats holds the format string that describes each cause. LossStep.Describe provides the arguments.
 var LossFormats = [...]string{
 	LossOther:        "the account changed",
 	LossLeft:         "removed from the group %s",
@@ -125,7 +127,7 @@ var LossFormats = [...]string{
 	LossTeamDeleted:  "the team was deleted",
 }
 
-// Describe says what took something away: one of LossFormats, and its values.
+// Describe returns the entry of LossFormats for the step's cause, and its arguments.
 func (t *LossStep) Describe() (format string, args []any) {
 	cause := t.Cause
 	if int(cause) >= len(LossFormats) {
@@ -142,22 +144,23 @@ func (t *LossStep) Describe() (format string, args []any) {
 	return LossFormats[cause], args
 }
 
-// Bounds of what is kept of losses.
+// Limits on stored losses.
 const (
 	minute = day / (24 * 60)
 
-	lossIdleTimeout = 10 * minute // ends a loss
-	maxLossDuration = 60 * minute // the longest one
+	lossIdleTimeout = 10 * minute // a pause of this length ends a loss
+	maxLossDuration = 60 * minute // measured from its first command
 
 	LossRetention  = 30 * day
-	MaxLossFacts   = 500_000 // facts of an organization; the oldest are deleted first
-	MaxRestored    = 200_000 // restored memberships of an organization
-	MaxLossSteps   = 100_000 // of an organization; likewise
-	MaxLossBatch   = 1000    // people whose memberships one command restores, or ends
+	MaxLossFacts   = 500_000 // per organization; the oldest are deleted first
+	MaxRestored    = 200_000 // restored memberships per organization
+	MaxLossSteps   = 100_000 // per organization; the oldest are deleted first
+	MaxLossBatch   = 1000    // users whose memberships one command can restore or end
 	MaxGuardWindow = day
 )
 
-// IsContinuedBy reports whether what an actor takes away at now is part of the loss. What people do stands apart from what the identity provider does.
+// IsContinuedBy reports whether a revocation by actor at now belongs to this loss. All tokens and clients of the
+// identity provider count as one actor. Other actors get separate losses.
 func (l *Loss) IsContinuedBy(now Time, actor string) bool {
 	return now < l.Last+lossIdleTimeout && now < l.Begun+maxLossDuration && (l.Actor == actor || IsProviderActor(l.Actor) && IsProviderActor(actor))
 }
@@ -165,34 +168,36 @@ func (l *Loss) IsContinuedBy(now Time, actor string) bool {
 // IsClosed reports whether the loss is too old at now for any actor to continue it.
 func (l *Loss) IsClosed(now Time) bool { return now >= l.Begun+maxLossDuration }
 
-// Expired reports whether the time to restore something is over at now. What was restored stays.
+// Expired reports whether the period for restoring the loss has ended at now. Access that was already restored is not
+// affected.
 func (l *Loss) Expired(now Time) bool { return now >= l.Begun+LossRetention }
 
-// Guard says when owner and operator are told that much is taken away at once: when more than so many people, and more than so many percent
-// of those whom the identity provider manages, lose something within the window. Zeros are the defaults.
+// Guard is the threshold for notifying the owner and the operator of a mass revocation. They are notified if the number
+// of users who lose access within Window exceeds both People and Percent of the users that the identity provider
+// manages. Zero fields use the values of DefaultGuard.
 type Guard struct {
 	People  int
-	Percent int // 100: they are never told
+	Percent int // 100 disables notifications
 	Window  Time
 }
 
-// DefaultGuard is what counts where nobody chose something else.
+// DefaultGuard holds the default thresholds.
 var DefaultGuard = Guard{People: 10, Percent: 10, Window: 60 * minute}
 
-// WithDefaults returns the guard with the defaults in place of zeros.
+// WithDefaults returns g with its zero fields set to their defaults.
 func (g Guard) WithDefaults() Guard {
 	return Guard{
 		People: cmp.Or(g.People, DefaultGuard.People), Percent: cmp.Or(g.Percent, DefaultGuard.Percent), Window: cmp.Or(g.Window, DefaultGuard.Window),
 	}
 }
 
-// IsExceeded reports whether it is much that so many people of all lost something within the window.
+// IsExceeded reports whether the threshold is exceeded if lost out of total users lose access within the window.
 func (g Guard) IsExceeded(lost, total int) bool {
 	g = g.WithDefaults()
 	return g.Percent < 100 && lost > g.People && lost*100 > total*g.Percent
 }
 
-// Validate checks what a person chose.
+// Validate checks that the thresholds are within range.
 func (g Guard) Validate() error {
 	switch {
 	case g.People < 0 || g.People > MaxLossFacts:
@@ -205,7 +210,8 @@ func (g Guard) Validate() error {
 	return nil
 }
 
-// IsProviderActor reports whether an actor is the organization's identity provider: one of its tokens or OAuth clients.
+// IsProviderActor reports whether actor is one of the SCIM tokens or OAuth clients of the organization's identity
+// provider.
 func IsProviderActor(actor string) bool {
 	return strings.HasPrefix(actor, "token:") || strings.HasPrefix(actor, "client:")
 }

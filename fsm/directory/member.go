@@ -4,36 +4,37 @@ import "time"
 
 // Member is one node of a region's cluster.
 type Member struct {
-	ID      string `json:"id"`      // names one life of the node's data directory
+	ID      string `json:"id"`      // identifies one instance of the node's data directory
 	Node    string `json:"node"`    // the name in its certificate
 	Address string `json:"address"` // host:port
 	Voter   bool   `json:"voter"`
 	Leader  bool   `json:"leader"`
-	Self    bool   `json:"self"`             // the node that was asked
-	State   string `json:"state,omitempty"`  // MemberUp or MemberDown, as the node that was asked found it; empty: it did not look
-	Issuer  string `json:"issuer,omitempty"` // id of the CA that signed the certificate it presents; empty: unknown
+	Self    bool   `json:"self"`             // this is the node that handled the request
+	State   string `json:"state,omitempty"`  // MemberUp or MemberDown, as seen by the node that handled the request; empty if not checked
+	Issuer  string `json:"issuer,omitempty"` // ID of the CA that signed the node's certificate; empty if unknown
 	Health
 }
 
-// Health is what a member says of itself. Releases before v0.5 say Version and Seq alone, and those up to v0.2 no Version.
+// Health is the status that a node reports about itself. Releases before v0.5 report only Version and Seq, and releases
+// up to v0.2 omit Version.
 type Health struct {
-	Version     string    `json:"version,omitempty"`            // the release that it runs
-	Seq         uint64    `json:"seq,omitempty"`                // of the newest command that it has applied
-	Certificate time.Time `json:"certificate_expires,omitzero"` // when its certificate for other nodes ends
-	DiskFree    uint64    `json:"disk_free,omitempty"`          // bytes, where its data is
+	Version     string    `json:"version,omitempty"`            // release that the node runs
+	Seq         uint64    `json:"seq,omitempty"`                // seq of the last applied command
+	Certificate time.Time `json:"certificate_expires,omitzero"` // expiry of the node's peer certificate
+	DiskFree    uint64    `json:"disk_free,omitempty"`          // free bytes on the data volume
 	DiskSize    uint64    `json:"disk_size,omitempty"`
-	DiskFull    bool      `json:"disk_full,omitempty"` // so little is free that it refuses writes
+	DiskFull    bool      `json:"disk_full,omitempty"` // free space is so low that the node rejects writes
 
 	Divergence Divergence `json:"divergence,omitempty"`
 }
 
-// Divergence says whether a member's data is known to differ from that of other members.
+// Divergence indicates whether a node's data is known to differ from that of other nodes.
 type Divergence string
 
-// These are the values of Divergence.
+// Values of Divergence.
 const (
 	DivergenceNone       Divergence = ""
-	DivergenceExcluded   Divergence = "excluded"   // a majority of the voters has other data, and the member serves nothing
+	DivergenceExcluded   Divergence = "excluded"   // a majority of the voters has different data, and the node serves no requests
 	DivergenceDisputed   Divergence = "disputed"   // running checksums differ without a majority, and writes are stopped
 	DivergenceMismatched Divergence = "mismatched" // full states differ without a majority, and the region keeps serving
 )

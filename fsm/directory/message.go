@@ -1,73 +1,82 @@
 package directory
 
-// MessageKind says what has to be delivered. Numbers are append-only.
+// MessageKind is the type of an outbox message. The values are stored and must not be renumbered.
 type MessageKind uint8
 
-// The kinds.
+// Kinds of outbox messages.
 const (
-	// MessageConnectionRequest tells that a connection request took a step; Subject is its id, Detail the state.
+	// MessageConnectionRequest reports that a connection request changed state. Subject is the request ID, and Detail
+	// is the new state.
 	MessageConnectionRequest MessageKind = 1
-	// MessageSecret reminds of a client secret that expires; Subject is the connection, Detail the date (RFC 3339).
+	// MessageSecret is a reminder that a client secret will expire. Subject is the connection ID, and Detail is the
+	// date (RFC 3339).
 	MessageSecret MessageKind = 2
-	// MessageBreakGlass tells that a break-glass session was opened; Subject is the address.
+	// MessageBreakGlass reports a break-glass sign-in. Subject is the email address.
 	MessageBreakGlass MessageKind = 3
-	// MessageBreakGlassList tells that the break-glass addresses changed; Detail has the addresses before.
+	// MessageBreakGlassList reports that the break-glass addresses changed. Detail holds the previous addresses.
 	MessageBreakGlassList MessageKind = 4
-	// MessageDomain tells that a domain was verified, was missed or is lost; Subject is its name, Detail what.
+	// MessageDomain reports the result of a domain check. Subject is the domain, and Detail is "verified", "missed" or
+	// "lost".
 	MessageDomain MessageKind = 5
-	// MessageLogout tells an application that a session ended: Subject is the user's id, Detail the sid, Application whom.
+	// MessageLogout notifies Message.Application that a session ended. Subject is the user ID, and Detail is the sid.
 	MessageLogout MessageKind = 6
-	// MessageCredentials tells that passkeys or recovery codes of an address changed; Subject is the address, Detail what
-	// happened.
+	// MessageCredentials reports that an account's passkeys or recovery codes changed. Subject is the email address,
+	// and Detail describes the change.
 	MessageCredentials MessageKind = 7
-	// MessageSetup is the first mail to somebody who signs in here without an identity provider: the link to set that up;
-	// Subject is the address.
+	// MessageSetup sends the first enrollment link to a user who signs in without an identity provider. Subject is the
+	// email address.
 	MessageSetup MessageKind = 8
-	// MessageConnection tells that the operator put or deleted a connection without a request, or that its provider signs otherwise
-	// than before; Subject is its id, Detail what changed, "deleted", or one of the two below.
+	// MessageConnection reports that the operator created, changed or deleted a connection without a request, or that
+	// its identity provider changed its signing algorithm. Subject is the connection ID. Detail is a description of the
+	// change, "deleted", DetailAlgorithmMoved or DetailAlgorithmOffered.
 	MessageConnection MessageKind = 9
-	// MessageRootEmailChanged tells the root user's address before that there is another one, and how to take that back; Subject is the
-	// address before, Detail the new one. The message's Seq names the change, see RootEmailChange.
+	// MessageRootEmailChanged notifies the root user's previous email address of a change and explains how to revert
+	// it. Subject is the previous address, and Detail is the new one. The message's Seq identifies the RootEmailChange.
 	MessageRootEmailChanged MessageKind = 10
-	// MessageRootEmailReverted tells that this was done; Subject is the address that counts again, Detail the one that does not.
+	// MessageRootEmailReverted reports that a change of the root user's email address was reverted. Subject is the
+	// restored address, and Detail is the discarded one.
 	MessageRootEmailReverted MessageKind = 11
-	// MessageDirectorySync tells how far a request for SCIM is; Detail is the state, or DetailReturned.
+	// MessageDirectorySync reports the progress of a request to enable SCIM. Detail is the new state or DetailReturned.
 	MessageDirectorySync MessageKind = 12
-	// MessageLoss tells that the identity provider took away much at once; Subject is the seq of the loss, Detail from how many people of how
-	// many by then.
+	// MessageLoss reports a mass revocation. Subject is the seq of the loss. Detail states how many users were affected
+	// so far, and out of how many.
 	MessageLoss MessageKind = 13
-	// MessageUserEmailChanged tells the address that somebody had before that there is another one; Subject is the address before.
+	// MessageUserEmailChanged notifies a user's previous email address that the address was changed. Subject is the
+	// previous address.
 	MessageUserEmailChanged MessageKind = 14
-	// MessageWebhook tells that a webhook refuses the same event for long, or with DetailGone that it wants no more; Subject is its id.
+	// MessageWebhook reports that deliveries of an event keep failing or, with DetailGone, that the receiver wants no
+	// more events. Subject is the webhook ID.
 	MessageWebhook MessageKind = 15
-	// MessageSuspended tells that the operator has suspended an organization, or with DetailResumed that this is over.
+	// MessageSuspended reports that the operator suspended an organization or, with DetailResumed, lifted the
+	// suspension.
 	MessageSuspended MessageKind = 16
-	// MessageMove asks for consent to a move, or with DetailArrived tells that it is done; Subject is the name of the other region.
+	// MessageMove requests consent to a move or, with DetailArrived, reports that the move is complete. Subject is the
+	// name of the other region.
 	MessageMove MessageKind = 17
 )
 
-// Details of a MessageConnection about the provider's signing algorithm.
+// Values of Detail for a MessageConnection about the identity provider's signing algorithm.
 const (
-	DetailAlgorithmMoved   = "algorithm_moved"   // the provider announces the one before no longer; sign-ins go on
-	DetailAlgorithmOffered = "algorithm_offered" // it announces both, and tokens of the other one are refused
+	DetailAlgorithmMoved   = "algorithm_moved"   // the IdP no longer advertises the previous algorithm; sign-ins continue
+	DetailAlgorithmOffered = "algorithm_offered" // the IdP advertises both algorithms; tokens signed with the new one are rejected
 )
 
 // DetailReturned is the Detail of a MessageDirectorySync about a request that the operator did not approve.
 const DetailReturned = "returned"
 
-// DetailArrived is the Detail of a MessageMove from the new cluster.
+// DetailArrived is the Detail of a MessageMove that the destination cluster sends.
 const DetailArrived = "arrived"
 
-// DetailGone is the Detail of a MessageWebhook about a receiver that said that it is gone.
+// DetailGone is the Detail of a MessageWebhook about a receiver that responded with 410 Gone.
 const DetailGone = "gone"
 
-// DetailResumed is the Detail of a MessageSuspended about an organization that is suspended no longer.
+// DetailResumed is the Detail of a MessageSuspended about a suspension that was lifted.
 const DetailResumed = "resumed"
 
-// Message is an outbox message: a mail, or a call to an application, that the ledger wants delivered. The leader delivers
-// it, at least once, and acknowledges it; after MessageTTL it is dropped.
+// Message is an outbox message, which is an email or a call to an application. The leader delivers it at least once and
+// then acknowledges it. An undelivered message is dropped after MessageTTL.
 type Message struct {
-	Seq          uint64 // of the command that caused it
+	Seq          uint64 // seq of the command that caused the message
 	Ordinal      uint32
 	At           Time
 	Kind         MessageKind
@@ -77,9 +86,9 @@ type Message struct {
 	Detail       string
 }
 
-// Bounds of what waits for delivery.
+// Limits on the outbox.
 const (
-	MaxMessages = 100_000 // of a region; over it the oldest are dropped
+	MaxMessages = 100_000 // per region; the oldest are dropped first
 	MessageTTL  = 2 * day
 )
 

@@ -5,41 +5,43 @@ import (
 	"time"
 )
 
-// Cluster is a place that an organization moves to or from.
+// Cluster is the source or destination of an organization's move.
 type Cluster struct {
 	Region Region
 	ID     string
-	Key    string // public: archives and receipts are encrypted with it
+	Key    string // public key that archives and receipts are encrypted with
 }
 
-// MoveState says how far a move is. Numbers are append-only.
+// MoveState is the state of a move. The values are stored and must not be renumbered.
 type MoveState uint8
 
-// The states. The cluster that an organization leaves goes through the first ones in order; the other cluster knows only the last.
+// States of a move. The source cluster goes through the states up to MoveLeft in order. The destination cluster uses
+// only MoveArrived.
 const (
 	MoveNone      MoveState = 0
 	MoveRequested MoveState = 1
-	MoveConsented MoveState = 2 // archives may be made
-	MoveFrozen    MoveState = 3 // writes are refused, so the next archive is final
+	MoveConsented MoveState = 2 // archives can be created
+	MoveFrozen    MoveState = 3 // writes are rejected, so the next archive is final
 	MoveLeft      MoveState = 4
 	MoveArrived   MoveState = 5
 )
 
 var moveNames = [...]string{"none", "requested", "consented", "frozen", "left", "arrived"}
 
-// String names the state as the API does.
+// String returns the state's name in the API.
 func (s MoveState) String() string { return nameOf(s, moveNames[:]) }
 
-// Move is the latest move of an organization. It outlives an organization that has left, as its forwarding address.
+// Move describes an organization's most recent move. After the organization has left, the record remains as its
+// forwarding address.
 type Move struct {
 	Organization OrganizationID
 	State        MoveState
-	Other        Cluster // where it goes, or where it arrived from
-	Frozen       uint64  // the seq at which the old cluster stopped writes: it ties the final archive to its receipt
+	Other        Cluster // the destination cluster, or the source cluster after arrival
+	Frozen       uint64  // seq at which the source cluster stopped writes; links the final archive to its receipt
 	Modified     Time
 	Version      uint64
 
-	// How people look for an organization that has left.
+	// The identifiers by which an organization can still be looked up after it has left.
 	Slug        string
 	NewSlug     string
 	Domains     []string
@@ -47,10 +49,10 @@ type Move struct {
 	ReferenceID string
 }
 
-// ForwardingTTL is how long a cluster tells where an organization went.
+// ForwardingTTL is how long a cluster keeps the forwarding address of an organization that has left.
 const ForwardingTTL = 400 * day
 
-// CheckWritable returns why the organization takes no writes, nil if it does.
+// CheckWritable returns an error if the move prevents writes to the organization.
 func (m *Move) CheckWritable() *Error {
 	switch m.State {
 	case MoveFrozen:
@@ -61,7 +63,7 @@ func (m *Move) CheckWritable() *Error {
 	return nil
 }
 
-// CheckConsent refuses what needs an owner's consent, unless there is one.
+// CheckConsent returns an error unless an owner has consented to the move.
 func (m *Move) CheckConsent() *Error {
 	if m.State != MoveConsented && m.State != MoveFrozen {
 		return Errorf(KindConflict, "", "no owner of the organization has consented to a move")
@@ -77,16 +79,16 @@ func (m *Move) Event() *EventRow {
 	}
 }
 
-// PartID names a part of an archive by its content.
+// PartID identifies a part of an archive by the hash of its content.
 type PartID [16]byte
 
-// PartIDOf returns the id of a part.
+// PartIDOf returns the ID of the part with the given content.
 func PartIDOf(content []byte) PartID {
 	sum := sha256.Sum256(content)
 	return PartID(sum[:len(PartID{})])
 }
 
-// ArchivePart is a piece of an organization's archive that waits for the rest.
+// ArchivePart is an uploaded part of an organization's archive. It is stored until the remaining parts arrive.
 type ArchivePart struct {
 	Organization OrganizationID
 	ID           PartID
@@ -94,20 +96,22 @@ type ArchivePart struct {
 	Expires      Time
 }
 
-// Limits of archives. A node applies one in a single step, so their size limits how long other writes wait.
+// Limits on archives. A node applies an archive in a single step, so its size determines how long other writes must
+// wait.
 const (
 	MaxArchiveBytes        = 512 << 20
-	MaxPendingArchiveBytes = 2 * MaxArchiveBytes // of all parts in a cluster
+	MaxPendingArchiveBytes = 2 * MaxArchiveBytes // total size of all pending parts in a cluster
 	MaxPendingArchiveParts = 32_768
 	ArchiveTTL             = 7 * day
 )
 
-// ArrivalKind says why an organization arrives from an archive. Numbers are append-only.
+// ArrivalKind is the reason why an organization is loaded from an archive. The values are stored and must not be
+// renumbered.
 type ArrivalKind uint8
 
-// The kinds.
+// Kinds of arrivals.
 const (
 	ArrivalMoved    ArrivalKind = 1
-	ArrivalCopied   ArrivalKind = 2 // for tests, without personal data
-	ArrivalRestored ArrivalKind = 3 // from a backup, after it was deleted
+	ArrivalCopied   ArrivalKind = 2 // a test copy without personal data
+	ArrivalRestored ArrivalKind = 3 // a deleted organization that is restored from a backup
 )

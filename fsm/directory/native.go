@@ -8,16 +8,17 @@ import (
 	"strings"
 )
 
-// Mobile and desktop applications get their answers at addresses of the person's own device (RFC 8252 §7).
+// Mobile and desktop applications receive authorization responses at URIs on the user's own device (RFC 8252 §7).
 
-// browserSchemes mean something to a browser or a system, so that no application can own them.
+// browserSchemes lists URI schemes that browsers or operating systems handle themselves. Applications cannot use them.
 var browserSchemes = []string{
 	"about", "blob", "chrome", "content", "data", "file", "filesystem", "ftp", "ftps", "intent", "jar", "javascript", "localhost", "mailto", "sftp",
 	"smb", "sms", "ssh", "tel", "urn", "vbscript", "view-source", "ws", "wss",
 }
 
-// validateAppRedirect checks an address to which browsers return: one of the web, or one with a private-use scheme (RFC 8252 §7.1). That
-// wants a reversed domain name, but many applications are released with a single word.
+// validateAppRedirect validates a URI that browsers are redirected to. It must be a web URL or use a private-use scheme
+// (RFC 8252 §7.1). The RFC requires such a scheme to be a reversed domain name, but this is not enforced, because many
+// released applications use a single word.
 func (a *Application) validateAppRedirect(field, uri string) error {
 	parsed, err := url.Parse(uri)
 	switch {
@@ -31,18 +32,19 @@ func (a *Application) validateAppRedirect(field, uri string) error {
 	return nil
 }
 
-// loopbackURIPattern takes an address of RFC 8252 §7.3 apart: what stands before its port, the port, and the rest.
+// loopbackURIPattern splits a loopback redirect URI (RFC 8252 §7.3) into the scheme and host, the port, and the rest.
 var loopbackURIPattern = regexp.MustCompile(`^(http://(?:127\.0\.0\.1|\[::1\]))(?::([1-9][0-9]*))?([/?].*)?$`)
 
-// IsRegisteredURI reports whether uri is among some addresses of the application, byte by byte (RFC 9700 §2.1). Only the port on a
-// loopback IP literal is free, and only for a public application: it listens wherever the system lets it.
+// IsRegisteredURI reports whether uri exactly matches one of the registered URIs (RFC 9700 §2.1). As the only
+// exception, a public application can use any port on a loopback IP literal, because the operating system chooses the
+// port that it listens on.
 func (a *Application) IsRegisteredURI(registered []string, uri string) bool {
 	return slices.ContainsFunc(registered, func(known string) bool {
 		return known == uri || a.IsPublic() && stripLoopbackPort(known) == stripLoopbackPort(uri)
 	})
 }
 
-// stripLoopbackPort takes the port out of an address on a loopback IP literal, and leaves all others as they are.
+// stripLoopbackPort removes the port from a URI whose host is a loopback IP literal. It returns other URIs unchanged.
 func stripLoopbackPort(uri string) string {
 	parts := loopbackURIPattern.FindStringSubmatch(uri)
 	if parts == nil {

@@ -43,7 +43,7 @@ func TestApplication_IsRegisteredURI(t *testing.T) {
 	}
 }
 
-// Whatever counts as registered differs from a registered address in its port at most.
+// An accepted URI must differ from a registered URI at most in its port.
 func FuzzApplication_Registered(f *testing.F) {
 	f.Add("http://127.0.0.1:51004/cb")
 	f.Add("http://[::1]:1/cb?x=1")

@@ -6,19 +6,20 @@ import (
 	"strings"
 )
 
-// Profile is how strictly the SCIM service of an organization reads its IdP (scim/schema.Dialect gives it meaning).
+// Profile determines how strictly the SCIM service interprets requests from an organization's IdP. See
+// scim/schema.Dialect.
 type Profile string
 
 const (
-	// ProfileInterop tolerates what the common IdPs are known to send. It is the default.
+	// ProfileInterop tolerates the known deviations of common IdPs. It is the default.
 	ProfileInterop Profile = "interop"
-	// ProfileStrict is the RFCs without quirks.
+	// ProfileStrict follows the RFCs exactly.
 	ProfileStrict Profile = "strict"
-	// ProfileEntra is interop for a connection that is known to be Microsoft Entra ID.
+	// ProfileEntra is the variant of ProfileInterop for Microsoft Entra ID.
 	ProfileEntra Profile = "entra"
 )
 
-// Valid reports whether p is one of the profiles.
+// Valid reports whether p is a known profile.
 func (p Profile) Valid() bool {
 	return p == ProfileInterop || p == ProfileStrict || p == ProfileEntra
 }
@@ -28,70 +29,71 @@ type Organization struct {
 	ID OrganizationID
 	OrganizationFields
 	RootMoves []RootEmailChange
-	SCIMSince Time   // when SCIM came to its state; 0: before this was noted
-	SCIMNote  string // what the operator said with that
+	SCIMSince Time   // when SCIM entered its current state; 0 if that predates this field
+	SCIMNote  string // the operator's note on that change of state
 
 	Created  Time
 	Modified Time
 	Version  uint64
 }
 
-// OrganizationFields is what a person chooses about an organization. Audit rows have the fields in this order, under the names in their
-// tags. Released names and their order never change.
+// OrganizationFields holds the configurable fields of an organization. Audit rows list the fields in this order, under
+// the names in their tags. Released names and their order must not change.
 type OrganizationFields struct {
 	Slug      string   `audit:"slug"`       // unique in the region, see ValidateSlug
-	Name      string   `audit:"name"`       // for people
-	Domains   []string `audit:"domains"`    // e-mail domains, lower case, each in one organization of the region
-	RootEmail string   `audit:"root.email"` // folded address of the root user, may be empty
+	Name      string   `audit:"name"`       // display name
+	Domains   []string `audit:"domains"`    // lowercase email domains; each belongs to only one organization in the region
+	RootEmail string   `audit:"root.email"` // folded email address of the root user; may be empty
 	Profile   Profile  `audit:"scim_profile"`
 
 	SCIM         ProvisioningState `audit:"scim"`
-	SCIMPaused   bool              `audit:"scim_paused"`    // the IdP is asked to come back later; what it provisioned stays as it is
-	Principal    string            `audit:"scim_principal"` // what audit and sync log call the IdP's connection; empty: services choose a name
+	SCIMPaused   bool              `audit:"scim_paused"`    // the IdP is told to retry later; provisioned data is not affected
+	Principal    string            `audit:"scim_principal"` // name of the SCIM connection in the audit and sync logs; empty for the default
 	DeletePolicy DeletePolicy      `audit:"delete_policy"`  // what a SCIM DELETE means
-	SingleToken  bool              `audit:"single_token"`   // a new bearer token voids the others at once
-	Plan         string            `audit:"plan"`           // see Settings.Allows; empty: the region's default plan
+	SingleToken  bool              `audit:"single_token"`   // creating a bearer token immediately revokes all others
+	Plan         string            `audit:"plan"`           // see Settings.Allows; empty for the region's default plan
 
-	// Suspended: only owners can sign in, and only to the console. SCIM goes on, so that people who leave meanwhile are gone when the
-	// suspension ends.
+	// Suspended means that only owners can sign in, and only to the console. SCIM keeps running, so that users who
+	// leave during the suspension have no access when it ends.
 	Suspended bool `audit:"suspended"`
 
 	SignIn     SignInPolicy `audit:"sign_in"`
-	BreakGlass []string     `audit:"break_glass"` // folded addresses that may sign in when the identity provider fails, see ValidateBreakGlass
+	BreakGlass []string     `audit:"break_glass"` // folded addresses that can sign in if the IdP fails; see ValidateBreakGlass
 	Phone      PhonePolicy  `audit:"phone"`
 
-	ReferenceID string   `audit:"reference_id"`        // the SaaS's own id, unique in the region; empty: none
-	Withheld    []string `audit:"withheld_attributes"` // attributes of people that no application, key or webhook gets
+	ReferenceID string   `audit:"reference_id"`        // optional ID in the SaaS's own database, unique in the region
+	Withheld    []string `audit:"withheld_attributes"` // user attributes that no application, API key or webhook receives
 }
 
-// RootEmailChange is a change of the root user's address that its owner asked for. Until RootEmailRevertPeriod is over, the holder of the address
-// before may say that it was somebody else, which takes this change back and all that came after it.
+// RootEmailChange is a change of the root user's email address that the root user requested. For RootEmailRevertPeriod,
+// the holder of the previous address can report it as unauthorized, which reverts this change and all later ones.
 type RootEmailChange struct {
-	Seq  uint64 // of the command that changed it
-	From string // the address before
+	Seq  uint64 // seq of the command that changed the address
+	From string // previous address
 	At   Time
 }
 
 const (
-	// RootEmailRevertPeriod is for how long the address before may take a change back.
+	// RootEmailRevertPeriod is how long the holder of the previous address can revert a change.
 	RootEmailRevertPeriod = 7 * day
-	// MaxRootEmailChanges bounds the changes within RootEmailRevertPeriod.
+	// MaxRootEmailChanges is the maximum number of changes within RootEmailRevertPeriod.
 	MaxRootEmailChanges = 3
 )
 
-// RevertibleRootEmailChanges returns the changes of the root user's address that may be taken back at now, oldest first.
+// RevertibleRootEmailChanges returns the changes of the root user's address that can still be reverted at now, oldest
+// first.
 func (o *Organization) RevertibleRootEmailChanges(now Time) []RootEmailChange {
 	return slices.DeleteFunc(slices.Clone(o.RootMoves), func(m RootEmailChange) bool { return now >= m.At+RootEmailRevertPeriod })
 }
 
-// SignInPolicy is what an organization chooses about sessions and sign-in.
+// SignInPolicy holds an organization's settings for sessions and sign-in.
 type SignInPolicy struct {
-	SessionLifetime Time `audit:"session_lifetime"` // absolute; 0: DefaultSessionLifetime
-	SessionIdle     Time `audit:"session_idle"`     // 0: unused sessions do not end early
-	RequireSSO      bool `audit:"require_sso"`      // invited people with an address in one of the domains may use the identity provider only
+	SessionLifetime Time `audit:"session_lifetime"` // absolute lifetime; 0 means DefaultSessionLifetime
+	SessionIdle     Time `audit:"session_idle"`     // idle timeout; 0 means none
+	RequireSSO      bool `audit:"require_sso"`      // invited users with an address in the organization's domains must use the IdP
 }
 
-// Lifetime returns the absolute life of a session.
+// Lifetime returns the absolute lifetime of a session.
 func (p SignInPolicy) Lifetime() Time {
 	if p.SessionLifetime == 0 {
 		return DefaultSessionLifetime
@@ -99,7 +101,7 @@ func (p SignInPolicy) Lifetime() Time {
 	return p.SessionLifetime
 }
 
-// Validate wants lives of sessions within a minute and 30 days.
+// Validate checks that the session lifetime and idle timeout, if set, are between one minute and 30 days.
 func (p SignInPolicy) Validate() error {
 	const minDuration, maxDuration = Time(60_000_000), 30 * day
 	if p.SessionLifetime != 0 && (p.SessionLifetime < minDuration || p.SessionLifetime > maxDuration) {
@@ -111,7 +113,7 @@ func (p SignInPolicy) Validate() error {
 	return nil
 }
 
-// MaxDomains bounds the domains of an organization, and the claims to some.
+// MaxDomains is the maximum number of domains per organization. The same limit applies to domain claims.
 const MaxDomains = 100
 
 const (
@@ -120,7 +122,7 @@ const (
 	maxPrincipalLength = 100
 )
 
-// Validate checks the fields that a person chose.
+// Validate validates the organization's configurable fields.
 func (o *Organization) Validate() error {
 	if err := ValidateSlug(o.Slug); err != nil {
 		return err
@@ -153,20 +155,21 @@ func (o *Organization) Validate() error {
 	return o.validateProvisioning()
 }
 
-// DefaultPrincipal is what the connection is called while nobody has given it a name.
+// DefaultPrincipal is the name of the SCIM connection if Principal is empty.
 const DefaultPrincipal = "SCIM provisioning"
 
-// PrincipalName returns what lists and logs call the organization's SCIM connection.
+// PrincipalName returns the name of the organization's SCIM connection, for use in lists and logs.
 func (o *Organization) PrincipalName() string { return cmp.Or(o.Principal, DefaultPrincipal) }
 
-// IsEmailVerified reports whether a user's primary address counts as verified: it is in one of the organization's domains, and was not imported
-// as unverified.
+// IsEmailVerified reports whether a user's primary email address counts as verified. The address must be in one of the
+// organization's domains, and must not have been imported as unverified.
 func (o *Organization) IsEmailVerified(u *User) bool {
 	_, domain, _ := strings.Cut(u.Email(), "@")
 	return !u.EmailUnverified && slices.Contains(o.Domains, domain)
 }
 
-// AccountKind says what a folded address is to the organization, invited people apart.
+// AccountKind returns the kind of account that a folded email address has in the organization. It does not detect
+// invited users.
 func (o *Organization) AccountKind(address string) AccountKind {
 	switch {
 	case address == "":
@@ -195,10 +198,11 @@ func (o *Organization) validateProvisioning() error {
 	return nil
 }
 
-// reservedSlugs are what /login/{slug} is for other things.
+// reservedSlugs lists the values of /login/{slug} that other pages use.
 var reservedSlugs = []string{"start", "local", "emergency", "setup", "initiate"}
 
-// ValidateSlug wants 1 to 63 of a–z, 0–9 and inner hyphens: a DNS label. A few words are taken by pages of ours.
+// ValidateSlug checks that slug is a DNS label (1 to 63 characters from a–z, 0–9 and inner hyphens) and is not
+// reserved.
 func ValidateSlug(slug string) error {
 	if slices.Contains(reservedSlugs, slug) {
 		return Errorf(KindInvalid, "slug", "the short name %q is reserved", slug)
@@ -209,7 +213,7 @@ func ValidateSlug(slug string) error {
 	return nil
 }
 
-// ValidateDomain wants a lower-case DNS name of at least two labels, in its ASCII form.
+// ValidateDomain checks that domain is a lowercase DNS name in ASCII form with at least two labels.
 func ValidateDomain(domain string) error {
 	labels := strings.Split(domain, ".")
 	if len(domain) > 253 || len(labels) < 2 {
@@ -236,8 +240,9 @@ func isDNSLabel(s string) bool {
 	return true
 }
 
-// EmailDomain returns the folded domain of an address with exactly one @ and non-empty sides, else the empty string. The
-// address must hold no space, comma, quote or control character.
+// EmailDomain returns the folded domain of an email address, or "" if the address is invalid. A valid address has
+// exactly one @, a valid domain, and a non-empty local part without spaces, control characters or special characters
+// such as commas and quotes.
 func EmailDomain(address string) string {
 	folded := Fold(address)
 	local, domain, ok := strings.Cut(folded, "@")

@@ -6,10 +6,10 @@ import (
 	"strings"
 )
 
-// FormatPair writes the id of a row that has a seq and an ordinal, or another position of two numbers.
+// FormatPair formats two numbers as "a.b". It is used for positions, such as the ID of a row with a seq and an ordinal.
 func FormatPair(a uint64, b uint32) string { return fmt.Sprintf("%d.%d", a, b) }
 
-// ParsePair reads nothing but what Pair wrote.
+// ParsePair is the inverse of FormatPair. It accepts only the exact strings that FormatPair produces.
 func ParsePair(text string) (a uint64, b uint32, ok bool) {
 	left, right, _ := strings.Cut(text, ".")
 	a, errA := strconv.ParseUint(left, 10, 64)

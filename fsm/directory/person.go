@@ -5,15 +5,15 @@ import (
 	"strings"
 )
 
-// Person is who becomes a user without an identity provider's SCIM: by hand, or by signing in.
+// Person holds the details of a user who is created without SCIM, either manually or by signing in.
 type Person struct {
 	UserName    string
-	ExternalID  string // empty: none
-	DisplayName string // empty: none
+	ExternalID  string // optional
+	DisplayName string // optional
 	Email       string
 }
 
-// Document returns the person as the SCIM service keeps users (User.Attributes), so that the user may be handed over to it.
+// Document returns p as a canonical SCIM document for User.Attributes, so that SCIM can take over the user later.
 func (p Person) Document() string {
 	type email struct {
 		Value   string `json:"value"`
@@ -34,6 +34,6 @@ func (p Person) Document() string {
 	var text strings.Builder
 	encoder := json.NewEncoder(&text)
 	encoder.SetEscapeHTML(false)
-	_ = encoder.Encode(document) // strings always marshal
+	_ = encoder.Encode(document) // encoding strings cannot fail
 	return strings.TrimSuffix(text.String(), "\n")
 }

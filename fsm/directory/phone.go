@@ -6,17 +6,18 @@ import (
 	"strings"
 )
 
-// Phone is what a person did about their telephone number. What their identity provider says stands in User.Attributes.
+// Phone holds the phone numbers that a user has entered or confirmed. The number from the identity provider is in
+// User.Attributes.
 type Phone struct {
 	User      Number
-	Own       string   // the number that they chose; empty: the provider's counts
-	Confirmed []string // numbers to which a code was sent that came back, oldest first
+	Own       string   // number that the user entered; if empty, the IdP's number is used
+	Confirmed []string // numbers that were confirmed with a code, oldest first
 }
 
-// maxConfirmedPhones is for the provider's number and the person's own, so that neither has to be confirmed again.
+// maxConfirmedPhones allows both the identity provider's number and the user's own number to stay confirmed.
 const maxConfirmedPhones = 2
 
-// WithConfirmed returns the record with one more confirmed number.
+// WithConfirmed returns a copy of p in which number is confirmed.
 func (p Phone) WithConfirmed(number string) *Phone {
 	confirmed := slices.DeleteFunc(slices.Clone(p.Confirmed), func(known string) bool { return known == number })
 	confirmed = append(confirmed, number)
@@ -24,17 +25,18 @@ func (p Phone) WithConfirmed(number string) *Phone {
 	return &p
 }
 
-// PhoneNumber is the telephone number of a person, as it follows from what they and their identity provider say. All numbers are as
-// ParsePhone returns them, or empty.
+// PhoneNumber is a user's effective phone number, derived from the user's own input and the identity provider's data.
+// All numbers are either empty or in the format that ParsePhone returns.
 type PhoneNumber struct {
-	Number    string // that counts
-	Confirmed bool   // a code that was sent to it came back
-	Own       string // that the person chose
-	Provided  string // that the identity provider says
+	Number    string // the effective number
+	Confirmed bool   // Number was confirmed with a code
+	Own       string // number that the user entered
+	Provided  string // number from the identity provider
 	PhonePolicy
 }
 
-// ForUser returns the policy that holds for a person. It is about provisioned people: all others have their number from themselves.
+// ForUser returns the policy that applies to user. The organization's policy applies only to provisioned users. All
+// other users manage their own number.
 func (p PhonePolicy) ForUser(user *User) PhonePolicy {
 	if user.Source != SourceSCIM {
 		return PhonePolicy{MayChange: true}
@@ -42,8 +44,8 @@ func (p PhonePolicy) ForUser(user *User) PhonePolicy {
 	return p
 }
 
-// PhoneNumberOf derives a person's telephone number. One of their own counts where the policy lets it, and where it must be confirmed
-// once it is.
+// PhoneNumberOf returns a user's effective phone number. The user's own number is used if the policy allows changes,
+// and if the number is confirmed or the policy does not require that.
 func PhoneNumberOf(user *User, phone *Phone, policy PhonePolicy) PhoneNumber {
 	n := PhoneNumber{Own: phone.Own, Provided: phoneFromDocument(user.Attributes.Text()), PhonePolicy: policy.ForUser(user)}
 	confirmed := slices.Contains(phone.Confirmed, n.Own)
@@ -54,7 +56,7 @@ func PhoneNumberOf(user *User, phone *Phone, policy PhonePolicy) PhoneNumber {
 	return n
 }
 
-// NumberToConfirm returns the number that a code would be sent to; empty where there is none to confirm.
+// NumberToConfirm returns the number that a confirmation code would be sent to, or "" if there is nothing to confirm.
 func (n *PhoneNumber) NumberToConfirm() string {
 	switch {
 	case n.Own != "" && n.MayChange && n.Own != n.Number:
@@ -65,30 +67,30 @@ func (n *PhoneNumber) NumberToConfirm() string {
 	return n.Number
 }
 
-// Bounds of a number's digits, the country code's among them (ITU-T E.164 §6).
+// Limits on the number of digits, including the country code (ITU-T E.164 §6).
 const (
 	minPhoneDigits = 7
 	maxPhoneDigits = 15
 )
 
-// maxPhoneInput bounds what is looked at.
+// maxPhoneInput is the maximum length of the input to ParsePhone, in bytes.
 const maxPhoneInput = 64
 
-// phoneSeparators are what people and directories put between digits.
+// phoneSeparators removes the separators that are commonly written between digits.
 var phoneSeparators = strings.NewReplacer(" ", "", "-", "", "(", "", ")", "", ".", "", "/", "", "\t", "",
 	"\u00a0", "", "\u202f", "", "\u2009", "", "\u2010", "", "\u2011", "", "\u2012", "", "\u2013", "", "\u2212", "")
 
-// ParsePhone reads a telephone number as people type it, and returns it in the form of ITU-T E.164, such as +15550100199. The
-// error says what is missing and never repeats the number: it may be logged.
+// ParsePhone parses a phone number in any common notation and returns it in ITU-T E.164 format, such as +15550100199.
+// Errors may be logged, so they never include the number.
 func ParsePhone(input string) (string, error) {
 	if len(input) > maxPhoneInput {
 		return "", Errorf(KindInvalid, "number", "this is too long for a telephone number")
 	}
 	text := strings.TrimSpace(input)
 	if scheme, rest, found := strings.Cut(text, ":"); found && strings.EqualFold(scheme, "tel") {
-		text = rest // RFC 3966, as SCIM wants it
+		text = rest // an RFC 3966 URI, as SCIM recommends
 	}
-	if text = phoneSeparators.Replace(strings.Replace(text, "(0)", "", 1)); text == "" { // +44 (0)20: the zero is for calls within the country
+	if text = phoneSeparators.Replace(strings.Replace(text, "(0)", "", 1)); text == "" { // the zero in "+44 (0)20" is only for domestic calls
 		return "", Errorf(KindInvalid, "number", "a telephone number is required, with its country code, such as +1 555 010 0199")
 	}
 	digits, international := strings.CutPrefix(text, "+")
@@ -110,25 +112,26 @@ func ParsePhone(input string) (string, error) {
 	return "+" + digits, nil
 }
 
-// IsPhone reports whether a text is what ParsePhone returns. The ledger asks, too.
+// IsPhone reports whether number is in the format that ParsePhone returns. The ledger also calls it.
 func IsPhone(number string) bool {
 	digits, international := strings.CutPrefix(number, "+")
 	return international && len(digits) >= minPhoneDigits && len(digits) <= maxPhoneDigits && digits[0] != '0' &&
 		strings.Trim(digits, "0123456789") == ""
 }
 
-// maxPhonesListed bounds how many numbers of a document are looked at: applications ask often.
+// maxPhonesListed limits how many numbers in a SCIM document are examined, because applications request the number
+// frequently.
 const maxPhonesListed = 20
 
-// phoneFromDocument returns the telephone number that a SCIM document has: the primary one, else a mobile one, else the first. One that
-// has no country code is ignored.
+// phoneFromDocument returns the best phone number in a SCIM document. It prefers the primary number, then a mobile
+// number, then the first one. Fax and pager numbers, and numbers without a country code, are ignored.
 func phoneFromDocument(document string) string {
 	list, ok := findPhoneNumbers(document)
 	if !ok {
 		return ""
 	}
 	decoder := json.NewDecoder(strings.NewReader(list))
-	if _, err := decoder.Token(); err != nil { // the bracket
+	if _, err := decoder.Token(); err != nil { // consume the opening bracket
 		return ""
 	}
 	best, bestRank := "", 0
@@ -159,7 +162,7 @@ func phoneFromDocument(document string) string {
 	return best
 }
 
-// findPhoneNumbers returns a SCIM document from the list of telephone numbers on.
+// findPhoneNumbers returns the remainder of a SCIM document, starting at its findPhoneNumbers array.
 func findPhoneNumbers(document string) (string, bool) {
 	const name = `"phoneNumbers"`
 	if !strings.Contains(document, name) {

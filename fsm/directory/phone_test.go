@@ -7,15 +7,15 @@ import (
 )
 
 func TestParsePhone(t *testing.T) {
-	for input, want := range map[string]string{ // a number, or what the refusal speaks of
+	for input, want := range map[string]string{ // the parsed number, or part of the error message
 		"+15550100199":                     "+15550100199",
 		"+1 (555) 010-0199":                "+15550100199",
 		" 001 555.010.0199 ":               "+15550100199",
 		"tel:+1-555-010-0199":              "+15550100199",
 		"+49 30/123 45 67":                 "+49301234567",
 		"+44 (0)20 7946 0958":              "+442079460958",
-		"+44\u00a020\u20117946\u20110958":  "+442079460958", // as word processors write it
-		"+6834123":                         "+6834123",      // Niue: the shortest there are
+		"+44\u00a020\u20117946\u20110958":  "+442079460958", // with characters that word processors insert
+		"+6834123":                         "+6834123",      // Niue has the shortest numbers
 		"+123456789012345":                 "+123456789012345",
 		"":                                 "is required",
 		" - ":                              "is required",
@@ -86,7 +86,7 @@ func TestPhoneFromDocument(t *testing.T) {
 	}
 }
 
-// What counts for applications, of a number that the provider says and one that the person chose.
+// The policy decides whether applications get the identity provider's number or the user's own.
 func TestPhoneNumberOf(t *testing.T) {
 	const own, provided = "+15550101", "+15550102"
 	both, onlyOwn := []string{own, provided}, []string{own}
@@ -135,7 +135,7 @@ func TestPhone_WithConfirmed(t *testing.T) {
 	}
 }
 
-// BenchmarkPhoneNumberOf is what each question of a proxy pays for it.
+// BenchmarkPhoneNumberOf measures the cost that the phone number adds to each check by a reverse proxy.
 func BenchmarkPhoneNumberOf(b *testing.B) {
 	user := &User{Source: SourceSCIM, Attributes: Pack(`{"userName":"ada@acme.example","name":{"familyName":"Byron","givenName":"Ada"},"displayName":"Ada Byron",` +
 		`"emails":[{"value":"ada@acme.example","type":"work","primary":true}],"phoneNumbers":[{"value":"+1 555 010 0199","type":"work"}],` +

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// Provider is what an issuer last said about itself, kept so that a node that has just started can sign people in while the
-// issuer cannot be asked, and so that nodes need not all ask. It is public data of the issuer's own.
+// Provider caches an issuer's discovery document and keys, which are public data. The cache lets a node that has just
+// started sign users in while these documents cannot be fetched, and saves each node from fetching them separately.
 type Provider struct {
 	Issuer   string
 	Metadata ProviderCopy
@@ -16,40 +16,41 @@ type Provider struct {
 	Version  uint64
 }
 
-// ProviderDocument says which of an issuer's documents is meant. Numbers are append-only.
+// ProviderDocument identifies one of an issuer's documents. The values are stored and must not be renumbered.
 type ProviderDocument uint8
 
-// The documents.
+// Documents that an issuer publishes.
 const (
 	ProviderMetadata ProviderDocument = 1 // the discovery document, JSON
 	ProviderKeys     ProviderDocument = 2 // the JSON Web Key Set
 )
 
-// ProviderCopy is one of an issuer's documents as it came; without a text there is none.
+// ProviderCopy is a cached copy of one of an issuer's documents, exactly as it was received. Text is empty if nothing
+// is cached.
 type ProviderCopy struct {
 	Text    string
 	Fetched Time
-	TTL     Time // how long it may be used without asking again, as the issuer said, in microseconds; 0: it did not say
+	TTL     Time // cache lifetime that the issuer specified, in microseconds; 0 if unspecified
 }
 
-// ProviderMove is an endpoint that went to another host.
+// ProviderMove records that an endpoint moved to another host.
 type ProviderMove struct {
-	Endpoint string // its member of the discovery document
-	From, To string // hosts; the document no longer names the endpoint where To is empty
-	At       Time   // when the document was had that says so
+	Endpoint string // name of the endpoint in the discovery document
+	From, To string // hosts; To is empty if the endpoint was removed from the document
+	At       Time   // when the changed document was fetched
 }
 
-// Bounds of what is kept of an issuer.
+// Limits on the cached data of issuers.
 const (
-	MaxProviderDocument = 64 << 10 // bytes of each of the two
+	MaxProviderDocument = 64 << 10 // bytes per document
 	MaxProviderTTL      = day
 	MaxProviderMoves    = 10
-	MaxProviders        = 10_000 // issuers; those that no connection names are dropped first
+	MaxProviders        = 10_000 // issuers; those that no connection uses are dropped first
 	MaxProviderHost     = 300    // bytes of a host with its port
 	maxEndpoint         = 64     // bytes of an endpoint's name
 )
 
-// CachedCopy returns the place of a document, nil for one that is not known.
+// CachedCopy returns a pointer to the field that holds the given document, or nil if the document type is unknown.
 func (p *Provider) CachedCopy(document ProviderDocument) *ProviderCopy {
 	switch document {
 	case ProviderMetadata:
@@ -61,8 +62,9 @@ func (p *Provider) CachedCopy(document ProviderDocument) *ProviderCopy {
 	}
 }
 
-// touchInterval is how much newer a document that did not change has to be for its time to be noted: nodes that ask at about one time
-// do not all write, and what the leader's job asks for every 15 minutes, or every hour, is noted each time.
+// touchInterval returns the minimum time between updates of an unchanged document's fetch time. It is long enough that
+// nodes fetching at about the same time do not all write, and short enough that every run of the leader's refresh job
+// (every 15 minutes or every hour) is recorded.
 func (d ProviderDocument) touchInterval() Time {
 	if d == ProviderKeys {
 		return hour / 6
@@ -70,7 +72,8 @@ func (d ProviderDocument) touchInterval() Time {
 	return hour
 }
 
-// ShouldTouch reports whether it is worth noting that a document that is kept was had again, unchanged, at a later time.
+// ShouldTouch reports whether the fetch time of cached should be updated after the same document was fetched again at
+// the given time.
 func (d ProviderDocument) ShouldTouch(cached *ProviderCopy, at Time) bool {
 	interval := d.touchInterval()
 	if cached.TTL > 0 {
@@ -79,7 +82,7 @@ func (d ProviderDocument) ShouldTouch(cached *ProviderCopy, at Time) bool {
 	return cached.Text != "" && at >= cached.Fetched+interval
 }
 
-// Hash names the text, zero for none.
+// Hash returns the SHA-256 hash of the document, or zero if nothing is cached.
 func (c *ProviderCopy) Hash() Hash {
 	if c.Text == "" {
 		return Hash{}
@@ -87,12 +90,13 @@ func (c *ProviderCopy) Hash() Hash {
 	return sha256.Sum256([]byte(c.Text))
 }
 
-// Valid reports whether a move is within its bounds.
+// Valid reports whether m names an endpoint and its fields are within their length limits.
 func (m *ProviderMove) Valid() bool {
 	return m.Endpoint != "" && len(m.Endpoint) <= maxEndpoint && max(len(m.From), len(m.To)) <= MaxProviderHost
 }
 
-// StringList is a list of texts in a provider's document. Some write a single one without a list, or several with spaces between them.
+// StringList is a list of strings in an identity provider's JSON document. Some providers send a single string,
+// possibly space-separated, instead of an array.
 type StringList []string
 
 // UnmarshalJSON implements json.Unmarshaler.

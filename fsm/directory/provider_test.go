@@ -12,7 +12,7 @@ func TestProviderDocument_ShouldTouch(t *testing.T) {
 	for _, c := range []struct {
 		document directory.ProviderDocument
 		ttl      directory.Time
-		interval directory.Time // what is worth noting
+		interval directory.Time // minimum time between updates of the fetch time
 	}{
 		{directory.ProviderKeys, 0, 10 * minute},
 		{directory.ProviderKeys, 5 * minute, 5 * minute / 2},

@@ -1,16 +1,16 @@
 package directory
 
-// ProvisioningState says how far an organization is on its way to SCIM. The base URL works only when it is active.
+// ProvisioningState is an organization's progress in enabling SCIM. The SCIM base URL works only in the active state.
 type ProvisioningState uint8
 
 const (
-	// SCIMOff is the beginning, and the end of everything that was not wanted any more.
+	// SCIMOff is the initial state. Every other state can return to it.
 	SCIMOff ProvisioningState = 0
-	// SCIMRequested waits for the operator.
+	// SCIMRequested means that SCIM is waiting for the operator's approval.
 	SCIMRequested ProvisioningState = 1
-	// SCIMApproved may be activated.
+	// SCIMApproved means that SCIM can be activated.
 	SCIMApproved ProvisioningState = 2
-	// SCIMActive serves the organization's IdP.
+	// SCIMActive means that requests from the organization's IdP are served.
 	SCIMActive ProvisioningState = 3
 )
 
@@ -18,7 +18,7 @@ var provisioningNames = [...]string{
 	SCIMOff: "off", SCIMRequested: "requested", SCIMApproved: "approved", SCIMActive: "active",
 }
 
-// provisioningTransitions has one row per state: where it may go.
+// provisioningTransitions lists the possible next states for each state.
 var provisioningTransitions = [...][]ProvisioningState{
 	SCIMOff:       {SCIMRequested, SCIMApproved, SCIMActive},
 	SCIMRequested: {SCIMApproved, SCIMActive, SCIMOff},
@@ -26,13 +26,14 @@ var provisioningTransitions = [...][]ProvisioningState{
 	SCIMActive:    {SCIMOff},
 }
 
-// Valid reports whether s is one of the states.
+// Valid reports whether s is a known state.
 func (s ProvisioningState) Valid() bool { return int(s) < len(provisioningNames) }
 
-// String names the state as the API does.
+// String returns the state's name in the API.
 func (s ProvisioningState) String() string { return nameOf(s, provisioningNames[:]) }
 
-// ParseProvisioningState reads what String gives. Errors: KindInvalid.
+// ParseProvisioningState is the inverse of ProvisioningState.String. It returns a KindInvalid error for an unknown
+// name.
 func ParseProvisioningState(name string) (ProvisioningState, error) {
 	for state, known := range provisioningNames {
 		if name == known {
@@ -42,7 +43,8 @@ func ParseProvisioningState(name string) (ProvisioningState, error) {
 	return SCIMOff, Errorf(KindInvalid, "scim", "scim must be off, requested, approved or active")
 }
 
-// CanTransitionTo reports whether a step from s to next is possible; staying is no step. Who may take it is decided by the services.
+// CanTransitionTo reports whether the state can change from s to next. It returns false if they are equal. The services
+// decide who is allowed to make the change.
 func (s ProvisioningState) CanTransitionTo(next ProvisioningState) bool {
 	if !s.Valid() {
 		return false
@@ -55,21 +57,22 @@ func (s ProvisioningState) CanTransitionTo(next ProvisioningState) bool {
 	return false
 }
 
-// SCIMBlock is why an organization's IdP is not served now.
+// SCIMBlock is the reason why SCIM requests from an organization's IdP are currently rejected.
 type SCIMBlock uint8
 
 const (
-	// SCIMNotBlocked is none: it is served.
+	// SCIMNotBlocked means that requests are served.
 	SCIMNotBlocked SCIMBlock = iota
-	// SCIMBlockedByState is a state other than active.
+	// SCIMBlockedByState means that the provisioning state is not SCIMActive.
 	SCIMBlockedByState
-	// SCIMBlockedByPlan is a plan that does not include SCIM.
+	// SCIMBlockedByPlan means that the organization's plan does not include SCIM.
 	SCIMBlockedByPlan
-	// SCIMBlockedByPause is a pause: access stays, requests should come again later.
+	// SCIMBlockedByPause means that SCIM is paused. Existing access is unaffected, and the IdP should retry later.
 	SCIMBlockedByPause
 )
 
-// SCIMBlockOf returns what keeps an organization's IdP out, the lasting reasons first.
+// SCIMBlockOf returns the reason why the organization's SCIM requests are rejected. Permanent reasons take precedence
+// over a pause.
 func (s *Settings) SCIMBlockOf(o *Organization) SCIMBlock {
 	switch {
 	case o.SCIM != SCIMActive:
@@ -82,25 +85,25 @@ func (s *Settings) SCIMBlockOf(o *Organization) SCIMBlock {
 	return SCIMNotBlocked
 }
 
-// DeletePolicy says what becomes of a user that the IdP deletes.
+// DeletePolicy determines what happens to a user that the IdP deletes.
 type DeletePolicy uint8
 
 const (
-	// PolicyDelete keeps a deleted user for the owner to restore for a while, then forgets it.
+	// PolicyDelete keeps a deleted user for a limited time, during which an owner can restore it.
 	PolicyDelete DeletePolicy = 0
-	// PolicyDeactivate keeps it until an owner erases it.
+	// PolicyDeactivate keeps a deleted user until an owner erases it.
 	PolicyDeactivate DeletePolicy = 1
 )
 
 var policyNames = [...]string{PolicyDelete: "delete", PolicyDeactivate: "deactivate"}
 
-// Valid reports whether p is one of the policies.
+// Valid reports whether p is a known policy.
 func (p DeletePolicy) Valid() bool { return int(p) < len(policyNames) }
 
-// String names the policy as the API does.
+// String returns the policy's name in the API.
 func (p DeletePolicy) String() string { return nameOf(p, policyNames[:]) }
 
-// ParseDeletePolicy reads what String gives. Errors: KindInvalid.
+// ParseDeletePolicy is the inverse of DeletePolicy.String. It returns a KindInvalid error for an unknown name.
 func ParseDeletePolicy(name string) (DeletePolicy, error) {
 	for policy, known := range policyNames {
 		if name == known {

@@ -24,7 +24,7 @@ func TestProvisioningState_CanTransitionTo(t *testing.T) {
 	}
 }
 
-// Names are the API's, numbers are the ledger's: neither changes.
+// The names are part of the API and the numbers are stored in the ledger, so neither may change.
 func TestProvisioning_namesAndNumbersAreStable(t *testing.T) {
 	for state, name := range []string{"off", "requested", "approved", "active"} {
 		parsed, err := directory.ParseProvisioningState(name)

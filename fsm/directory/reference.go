@@ -2,16 +2,17 @@ package directory
 
 import "strings"
 
-// ReferenceKind says what a reference id is of. Numbers are append-only.
+// ReferenceKind is the type of resource that a reference ID belongs to. The values are stored and must not be
+// renumbered.
 type ReferenceKind uint8
 
-// The kinds. An organization has its reference id in its own record.
+// Kinds of references. An organization's reference ID is stored in the organization's own record instead.
 const (
 	ReferenceUser ReferenceKind = 1
 	ReferenceTeam ReferenceKind = 2
 )
 
-// String names the kind in messages.
+// String returns the kind's name for use in messages.
 func (k ReferenceKind) String() string {
 	if k == ReferenceTeam {
 		return "team"
@@ -19,21 +20,22 @@ func (k ReferenceKind) String() string {
 	return "user"
 }
 
-// Reference is the id that a person or a team has in the SaaS's own database. No other one of its kind in the organization has the same.
+// Reference holds the ID of a user or team in the SaaS's own database. The value is unique among the organization's
+// resources of that kind.
 type Reference struct {
 	Kind  ReferenceKind
-	ID    string // ours
-	Value string // theirs; in a command, empty removes it
+	ID    string // ID of the user or team in the ledger
+	Value string // ID in the SaaS's database; in a command, empty removes the reference
 }
 
 const (
-	// MaxReferenceID is the length of a reference id, in bytes.
+	// MaxReferenceID is the maximum length of a reference ID, in bytes.
 	MaxReferenceID = 128
-	// MaxReferencesBatch bounds those that one command sets.
+	// MaxReferencesBatch is the maximum number of references that one command can set.
 	MaxReferencesBatch = 1000
 )
 
-// ValidateReferenceID accepts an empty one: there is none then.
+// ValidateReferenceID validates a reference ID. An empty ID is valid and means that none is set.
 func ValidateReferenceID(id string) error {
 	if len(id) > MaxReferenceID || strings.ContainsFunc(id, func(r rune) bool { return r <= ' ' || r == 0x7f }) {
 		return Errorf(KindInvalid, "reference_id", "a reference id has at most %d characters, and no spaces", MaxReferenceID)

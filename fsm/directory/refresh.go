@@ -3,31 +3,34 @@ package directory
 import "slices"
 
 const (
-	// RefreshGrace is for how long a refresh token that was used gets its answer again: the first one may have been lost.
+	// RefreshGrace is how long a used refresh token still returns the same response, in case the first response was
+	// lost.
 	RefreshGrace = Time(60_000_000)
-	// MaxRefreshChains bounds the chains of one application in a session, one for each tab of a browser, say. The one that was
-	// not used for longest goes.
+	// MaxRefreshChains is the maximum number of chains per application in a session, for example one per browser tab.
+	// The least recently used chain is dropped first.
 	MaxRefreshChains = 20
-	// maxRefreshUses bounds the tokens of a chain that are in their grace.
+	// maxRefreshUses is the maximum number of used tokens per chain that can be in their grace period.
 	maxRefreshUses = 16
 )
 
-// RefreshChain is the refresh tokens that follow from one code of a public application. Each buys the next (RFC 9700 §4.14.2).
+// RefreshChain tracks the rotating refresh tokens that descend from one authorization code of a public application.
+// Each token is exchanged for the next one (RFC 9700 §4.14.2).
 type RefreshChain struct {
-	ID          uint64 // seq of the command that began it
+	ID          uint64 // seq of the command that started the chain
 	Application ApplicationID
-	Turn        uint64 // of the token that is not used yet; the first has 0
-	Used        []Time // when those just before it were used, the oldest first
+	Turn        uint64 // index of the current, unused token, starting at 0
+	Used        []Time // when the preceding tokens were used, oldest first
 }
 
-// Rotate returns the chain after its newest token is used.
+// Rotate returns the state of the chain after its current token is used.
 func (c RefreshChain) Rotate(now Time) RefreshChain {
 	recent := slices.DeleteFunc(slices.Clone(c.Used), func(used Time) bool { return now >= used+RefreshGrace })
 	c.Turn, c.Used = c.Turn+1, append(recent[max(0, len(recent)+1-maxRefreshUses):], now)
 	return c
 }
 
-// InGracePeriod returns when the token of a turn was used, if that is less than RefreshGrace ago.
+// InGracePeriod returns when the token with the given index was used, and reports whether that was less than
+// RefreshGrace ago.
 func (c RefreshChain) InGracePeriod(turn uint64, now Time) (Time, bool) {
 	if turn >= c.Turn || c.Turn-turn > uint64(len(c.Used)) {
 		return 0, false
@@ -36,7 +39,7 @@ func (c RefreshChain) InGracePeriod(turn uint64, now Time) (Time, bool) {
 	return used, now < used+RefreshGrace
 }
 
-// Chain finds a chain of an application in the session.
+// Chain returns the application's refresh chain with the given ID.
 func (s *Session) Chain(application ApplicationID, id uint64) (RefreshChain, bool) {
 	for _, chain := range s.Chains {
 		if chain.ID == id && chain.Application == application {
@@ -46,13 +49,14 @@ func (s *Session) Chain(application ApplicationID, id uint64) (RefreshChain, boo
 	return RefreshChain{}, false
 }
 
-// WithoutChain returns the session without a chain.
+// WithoutChain returns a copy of the session without the refresh chain that has the given ID.
 func (s Session) WithoutChain(id uint64) *Session {
 	s.Chains = slices.DeleteFunc(slices.Clone(s.Chains), func(c RefreshChain) bool { return c.ID == id })
 	return &s
 }
 
-// WithChain returns the session with a chain as the one that was used last. Only applications that know of the session keep theirs.
+// WithChain returns a copy of the session with chain as its most recently used refresh chain. It drops the chains of
+// applications that are no longer in s.Applications.
 func (s Session) WithChain(chain RefreshChain) *Session {
 	chains, siblings := []RefreshChain{chain}, 1
 	for _, other := range s.Chains {

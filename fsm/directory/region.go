@@ -5,28 +5,28 @@ import (
 	"strings"
 )
 
-// Region is a hosting region as the sign-in page and error texts name it: a static list of names and addresses. No code
-// path of one region calls another.
+// Region describes a hosting region for the sign-in page and for error messages. The list of regions is static, and no
+// region ever calls another.
 type Region struct {
-	ID       string // "us", "eu": also in tokens, certificates and data directories
+	ID       string // such as "us" or "eu"; also used in tokens, certificates and data directories
 	Name     string // "United States"
-	URL      string // where IdPs and API clients go, no trailing slash: https://us.example.com
-	LoginURL string // the sign-in page, as browsers reach it: https://us.example.com/login
+	URL      string // base URL for IdPs and API clients, without a trailing slash: https://us.example.com
+	LoginURL string // public URL of the sign-in page: https://us.example.com/login
 }
 
-// Addresses below a region's own that others register or are given.
+// URL paths that identity providers and applications are configured with.
 const (
 	pathCallback = "/signin-oidc"
-	// PathSignedOut is where providers send browsers back to after a logout.
+	// PathSignedOut is the path that identity providers redirect to after a logout.
 	PathSignedOut = "/logout/done"
-	// PathIssuer is where the region is an OpenID Connect provider for applications.
+	// PathIssuer is the path of the region's OpenID Connect issuer for applications.
 	PathIssuer = "/oidc"
 )
 
-// Origin returns scheme and authority of the sign-in page.
+// Origin returns the scheme and authority of the sign-in page.
 func (r *Region) Origin() string { return Origin(r.LoginURL) }
 
-// Origin cuts an absolute URL down to scheme and authority.
+// Origin returns the lowercase scheme and authority of an absolute URL.
 func Origin(address string) string {
 	u, err := url.Parse(address)
 	if err != nil {
@@ -35,11 +35,12 @@ func Origin(address string) string {
 	return strings.ToLower(u.Scheme) + "://" + strings.ToLower(u.Host)
 }
 
-// SCIMBase returns what an administrator pastes into the organization's identity provider.
+// SCIMBase returns the SCIM base URL that an administrator enters at the organization's identity provider.
 func (r *Region) SCIMBase(id OrganizationID) string { return r.URL + "/scim/v2/" + string(id) }
 
-// RedirectURI returns the redirect address of a connection: each has its own, so that a code meant for one can never be delivered
-// to another (RFC 9700 §4.4), unless it shares the one of all. It comes from configuration, never from a request's Host.
+// RedirectURI returns the redirect URI of a connection. Unless it uses the shared URI, each connection has its own, so
+// that a code for one connection can never be delivered to another (RFC 9700 §4.4). The URI is built from the
+// configuration, never from a request's Host header.
 func (r *Region) RedirectURI(c *Connection) string {
 	if c.SharedRedirect {
 		return r.SharedRedirectURI()
@@ -47,42 +48,48 @@ func (r *Region) RedirectURI(c *Connection) string {
 	return r.OwnRedirectURI(c.ID)
 }
 
-// OwnRedirectURI returns the redirect address that only one connection has.
+// OwnRedirectURI returns the redirect URI that is specific to the connection.
 func (r *Region) OwnRedirectURI(id ConnectionID) string {
 	return r.SharedRedirectURI() + "/" + url.PathEscape(string(id))
 }
 
-// SharedRedirectURI returns the redirect address that connections with SharedRedirect have in common.
+// SharedRedirectURI returns the redirect URI of all connections that have SharedRedirect set.
 func (r *Region) SharedRedirectURI() string { return r.Origin() + pathCallback }
 
 // SignedOutURI returns the post-logout redirect URI of all connections.
 func (r *Region) SignedOutURI() string { return r.Origin() + PathSignedOut }
 
-// InitiateURI returns where the provider's tile begins a sign-in through a connection.
+// InitiateURI returns the URL that an app tile at the identity provider opens to start a sign-in through the
+// connection.
 func (r *Region) InitiateURI(id ConnectionID) string { return r.LoginURL + "/initiate/" + string(id) }
 
-// BackchannelURI returns where the provider of a connection tells that a session ended.
+// BackchannelURI returns the connection's back-channel logout URI, which the identity provider calls when a session
+// ends.
 func (r *Region) BackchannelURI(id ConnectionID) string {
 	return r.endpointURI("/backchannel-logout/", id)
 }
 
-// FrontchannelURI returns what the provider of a connection loads in a frame when a session ended, where it has no back channel.
+// FrontchannelURI returns the connection's front-channel logout URI. An identity provider without back-channel logout
+// loads it in a frame when a session ends.
 func (r *Region) FrontchannelURI(id ConnectionID) string {
 	return r.endpointURI("/frontchannel-logout/", id)
 }
 
-// RevocationURI returns where the provider of a connection has all sessions of a person ended; it is the audience of its tokens.
+// RevocationURI returns the URL that the connection's identity provider calls to end all sessions of a user. It is also
+// the audience of the tokens in those calls.
 func (r *Region) RevocationURI(id ConnectionID) string { return r.endpointURI("/revoke/", id) }
 
-// endpointURI is an address that the provider calls, and no browser.
+// endpointURI returns the URL of a connection's endpoint under the region's base URL, rather than under the origin of
+// the sign-in page.
 func (r *Region) endpointURI(path string, id ConnectionID) string {
 	return strings.TrimSuffix(r.URL, "/") + path + url.PathEscape(string(id))
 }
 
-// ClientKeysURI returns where a provider finds our keys for private_key_jwt.
+// ClientKeysURI returns the URL of the region's public keys for private_key_jwt.
 func (r *Region) ClientKeysURI() string { return r.URL + "/.well-known/client-keys.json" }
 
-// ClientCertificateURI returns our certificate for private_key_jwt, for providers that take no key set.
+// ClientCertificateURI returns the URL of the region's certificate for private_key_jwt, for identity providers that do
+// not accept a key set.
 func (r *Region) ClientCertificateURI() string {
 	return r.URL + "/.well-known/client-certificate.pem"
 }

@@ -2,26 +2,27 @@ package directory
 
 import "slices"
 
-// RoleID names a role: one of the three of every organization, which are ranked, or one that the operator added. In a team there
-// are RoleMember and RoleAdministrator only.
+// RoleID identifies a role. It is either one of the three ranked roles that every organization has, or a custom role
+// that the operator added. Teams use only RoleMember and RoleAdministrator.
 type RoleID string
 
-// The ranked roles. Of several a person has the highest.
+// The ranked roles. A user who is given several of them has the highest one.
 const (
 	RoleMember        RoleID = "member"
-	RoleAdministrator RoleID = "administrator" // manages people, teams and mappings; in a team: the team
-	RoleOwner         RoleID = "owner"         // may do what the root user may, except change the root user
+	RoleAdministrator RoleID = "administrator" // manages users, teams and mappings; in a team, manages that team
+	RoleOwner         RoleID = "owner"         // has the root user's permissions, but cannot change the root user
 )
 
-// Rank orders the ranked roles, the highest last; 0 is a role that the operator added, or none.
+// Rank returns the role's rank, from 1 for member to 3 for owner. It returns 0 for a custom or empty role.
 func (r RoleID) Rank() int {
 	return 1 + slices.Index([]RoleID{RoleMember, RoleAdministrator, RoleOwner}, r)
 }
 
-// IsTeamRole reports whether the role is one that people have in a team.
+// IsTeamRole reports whether the role can be held in a team.
 func (r RoleID) IsTeamRole() bool { return r == RoleMember || r == RoleAdministrator }
 
-// customID is empty for the ranked roles, of which a person is given one.
+// customID returns r for a custom role. It returns "" for all ranked roles, because a user can be granted only one of
+// them.
 func (r RoleID) customID() RoleID {
 	if r.Rank() > 0 {
 		return ""
@@ -36,7 +37,8 @@ func higherRole(a, b RoleID) RoleID {
 	return a
 }
 
-// Role is one that the operator added. It counts in applications only, and people hold it beside their ranked one.
+// Role is a custom role that the operator added. It has meaning only in applications, and users hold it in addition to
+// their ranked role.
 type Role struct {
 	ID RoleID
 	RoleFields
@@ -45,16 +47,16 @@ type Role struct {
 	Version  uint64
 }
 
-// RoleFields is what is chosen about a role. They are those of api.RoleFields, in the same order.
+// RoleFields holds the configurable fields of a role. They must match api.RoleFields, in the same order.
 type RoleFields struct {
 	Name        string
 	Description string
 }
 
-// MaxRoles bounds the roles that a region has beside the ranked ones.
+// MaxRoles is the maximum number of custom roles in a region.
 const MaxRoles = 200
 
-// Validate checks what the operator chose.
+// Validate validates the role's ID and configurable fields.
 func (r *Role) Validate() error {
 	switch {
 	case r.ID.Rank() > 0:

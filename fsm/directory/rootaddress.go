@@ -2,16 +2,17 @@ package directory
 
 import "strings"
 
-// RootAddressReserved is the detail of the error for a user who would get the root user's address.
+// RootAddressReserved is the error message for an attempt to give the root user's email address to another user.
 const RootAddressReserved = "this is the root user's address; to give it to a person, the root user first changes it at /account/keys, " +
 	"or the operator with domicile org update --root-email"
 
-// IsRootAddressConflict reports whether the row's request failed with RootAddressReserved, in the current or the stored wording.
+// IsRootAddressConflict reports whether the row's request failed with RootAddressReserved, in the current or the stored
+// wording.
 func (r *SyncRow) IsRootAddressConflict() bool {
 	return strings.Contains(r.Detail, RootAddressReserved) || strings.Contains(r.Detail, storedFormats().stored[RootAddressReserved])
 }
 
-// HasAddress reports whether a folded address is the user's name or primary address.
+// HasAddress reports whether a folded email address equals the user name or the primary email address of u.
 func (u *User) HasAddress(address string) bool {
 	return address != "" && (u.UserNameKey == address || u.Email() == address)
 }

@@ -3,18 +3,17 @@ package directory
 import "strings"
 
 const (
-	// MaxSchemas bounds the extension schemas of an organization.
+	// MaxSchemas is the maximum number of extension schemas per organization.
 	MaxSchemas = 20
-	// MaxSchemaDocument bounds the document of one, in bytes.
+	// MaxSchemaDocument is the maximum size of a schema document, in bytes.
 	MaxSchemaDocument = 32 << 10
 
 	maxURNLength = 255
 )
 
-// Schema is an extension schema that an organization defined (RFC 7643 §3.3). Its document means something to the SCIM
-// service only.
+// Schema is an extension schema that an organization defined (RFC 7643 §3.3). The SCIM service interprets its document.
 type Schema struct {
-	URN      string // as IsURN wants it; unique in the organization whatever the letter case
+	URN      string // must satisfy IsURN; unique in the organization, ignoring case
 	Resource string // "User" or "Group"
 	Document string // canonical JSON
 	Created  Time
@@ -22,7 +21,7 @@ type Schema struct {
 	Version  uint64
 }
 
-// Validate checks what a person chose, apart from the document's content.
+// Validate validates the schema's fields, but not the content of its document.
 func (s *Schema) Validate() error {
 	if !IsURN(s.URN) {
 		return Errorf(KindInvalid, "id", "id must be a URN of at most %d characters", maxURNLength)
@@ -39,11 +38,11 @@ func (s *Schema) Validate() error {
 	return nil
 }
 
-// IsExtensible reports whether resource is a resource type that takes extension schemas.
+// IsExtensible reports whether the resource type supports extension schemas.
 func IsExtensible(resource string) bool { return resource == "User" || resource == "Group" }
 
-// IsURN reports whether text begins as a URN does (RFC 8141 §2) and holds only what stands in JSON as it is: visible ASCII
-// without quote and backslash. The ledger relies on it, so a released rule stays.
+// IsURN reports whether text starts like a URN (RFC 8141 §2) and needs no escaping in JSON, which allows visible ASCII
+// characters except quotes and backslashes. The ledger depends on this rule, so it must not change.
 func IsURN(text string) bool {
 	if len(text) > maxURNLength {
 		return false
@@ -58,8 +57,8 @@ func IsURN(text string) bool {
 	return strings.EqualFold(scheme, "urn") && len(namespace) >= 2 && name != ""
 }
 
-// isStandardURN reports whether RFC 7643 or 7644 gave the URN a meaning. Other names below urn:ietf:params:scim are what
-// IdPs themselves propose for extensions.
+// isStandardURN reports whether RFC 7643 or RFC 7644 defines the URN. Other names under urn:ietf:params:scim are
+// allowed, because IdPs suggest such names for extensions.
 func isStandardURN(urn string) bool {
 	urn = strings.ToLower(urn)
 	return strings.HasPrefix(urn, "urn:ietf:params:scim:schemas:core:") ||

@@ -5,11 +5,12 @@ import (
 	"strings"
 )
 
-// schemaFacets are the properties of an attribute that give its stored values their meaning.
+// schemaFacets lists the properties of an attribute that determine how its stored values are interpreted.
 var schemaFacets = []string{"type", "multiValued", "mutability", "caseExact"}
 
-// ValidateSchemaChange returns an error unless next has every attribute of old, with the same facets. Both are canonical schema documents. They
-// are compared as text, because the ledger must not depend on how a Go release parses JSON.
+// ValidateSchemaChange returns an error unless next has every attribute of old, with the same facets. Both arguments
+// are canonical schema documents. They are compared as text, because the ledger must not depend on how a Go release
+// parses JSON.
 func ValidateSchemaChange(old, next string) *Error {
 	if name, found := findIncompatibleAttribute(old, next, "attributes"); found {
 		return Errorf(KindConflict, "", "a schema only grows: attribute %s must stay as it is, since values of it may be stored", Truncate(name, maxURNLength))
@@ -17,7 +18,8 @@ func ValidateSchemaChange(old, next string) *Error {
 	return nil
 }
 
-// findIncompatibleAttribute compares the attribute lists with the given name in two JSON objects.
+// findIncompatibleAttribute compares the attribute arrays named list in two JSON objects. It returns the first
+// attribute of old that is missing or has different facets in next.
 func findIncompatibleAttribute(old, next, list string) (name string, found bool) {
 	nextByName := make(map[string]string)
 	for attribute := range jsonObjects(valueAt(next, []string{list})) {
@@ -40,7 +42,7 @@ func findIncompatibleAttribute(old, next, list string) (name string, found bool)
 	return "", false
 }
 
-// jsonObjects iterates over a JSON array of objects that has no spaces between its tokens.
+// jsonObjects returns an iterator over the objects in a JSON array that has no white space between its tokens.
 func jsonObjects(array string) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		rest, ok := strings.CutPrefix(strings.TrimSuffix(array, "]"), "[")

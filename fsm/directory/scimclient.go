@@ -6,27 +6,27 @@ import (
 )
 
 const (
-	// MaxSCIMClients bounds the OAuth 2.0 clients of an organization.
+	// MaxSCIMClients is the maximum number of OAuth 2.0 clients per organization.
 	MaxSCIMClients = 20
-	// MaxRedirectURIs bounds the redirect URIs of one client.
+	// MaxRedirectURIs is the maximum number of redirect URIs per client.
 	MaxRedirectURIs = 10
 
 	maxRedirectLength = 2000
 )
 
-// SCIMClient is an organization's IdP in its part of OAuth 2.0 client (RFC 6749 §2): it asks for access to the organization's
+// SCIMClient is an OAuth 2.0 client (RFC 6749 §2) that an organization's IdP uses to get access to the organization's
 // SCIM endpoint.
 type SCIMClient struct {
 	ID           SCIMClientID // unique in the region
 	Organization OrganizationID
 	Name         string
-	SecretHash   Hash     // of the client secret that we issued
-	RedirectURIs []string // compared exactly; none: client credentials only
+	SecretHash   Hash     // hash of the client secret
+	RedirectURIs []string // compared exactly; if empty, only the client credentials grant is available
 	Created      Time
 	Version      uint64
 }
 
-// Validate checks the fields that a person chose.
+// Validate validates the client's name and redirect URIs.
 func (c *SCIMClient) Validate() error {
 	if c.Name == "" || len(c.Name) > maxNameLength {
 		return Errorf(KindInvalid, "name", "%s must have 1 to %d characters", "name", maxNameLength)
@@ -34,7 +34,7 @@ func (c *SCIMClient) Validate() error {
 	return validateRedirects("redirect_uris", c.RedirectURIs, validateRedirect)
 }
 
-// validateRedirects wants few addresses, each once.
+// validateRedirects checks that there are at most MaxRedirectURIs URIs, and that each is unique and passes validate.
 func validateRedirects(field string, uris []string, validate func(field, uri string) error) error {
 	if len(uris) > MaxRedirectURIs {
 		return Errorf(KindTooLarge, field, "at most %d addresses", MaxRedirectURIs)
@@ -52,7 +52,7 @@ func validateRedirects(field string, uris []string, validate func(field, uri str
 	return nil
 }
 
-// HasRedirectURI reports whether uri is one of the client's redirect URIs, byte by byte (RFC 9700 §2.1).
+// HasRedirectURI reports whether uri exactly matches one of the client's redirect URIs (RFC 9700 §2.1).
 func (c *SCIMClient) HasRedirectURI(uri string) bool {
 	for _, known := range c.RedirectURIs {
 		if uri == known {
@@ -62,8 +62,8 @@ func (c *SCIMClient) HasRedirectURI(uri string) bool {
 	return false
 }
 
-// validateRedirect wants an absolute URI without user and fragment (RFC 6749 §3.1.2): https, or http to this very machine
-// (RFC 8252 §7.3).
+// validateRedirect checks that uri is absolute and has no user info or fragment (RFC 6749 §3.1.2). It must use https,
+// or http on a loopback address (RFC 8252 §7.3).
 func validateRedirect(field, uri string) error {
 	parsed, err := url.Parse(uri)
 	if err != nil || len(uri) > maxRedirectLength || parsed.Hostname() == "" {

@@ -2,19 +2,21 @@ package directory
 
 import "domicile/internal/seal"
 
-// SecretRow says where in an organization, or in the region, a secret is kept.
+// SecretRow identifies the record and field that store a secret, within an organization or the region.
 type SecretRow struct{ ID, Field string }
 
-// SecretRow returns where the client secret of a connection, and of the requests for it, is kept.
+// SecretRow returns the location of the client secret of a connection. Requests for the connection use the same
+// location.
 func (id ConnectionID) SecretRow() SecretRow { return SecretRow{string(id), "client_secret"} }
 
-// SecretRow returns where the secret of a webhook is kept.
+// SecretRow returns the location of a webhook's secret.
 func (id WebhookID) SecretRow() SecretRow { return SecretRow{string(id), "webhook_secret"} }
 
-// SigningKeyRow returns where a signing key of the region is kept.
+// SigningKeyRow returns the location of a signing key of the region.
 func SigningKeyRow(id string) SecretRow { return SecretRow{id, "signing_key"} }
 
-// SealContext returns the one place at which the secret opens.
+// SealContext returns the context that the secret is encrypted for. The secret cannot be decrypted in any other
+// context.
 func (r SecretRow) SealContext(region, cluster string, organization OrganizationID) seal.Scope {
 	return seal.Scope{Region: region, Cluster: cluster, Organization: string(organization), Row: r.ID, Field: r.Field}
 }
@@ -32,7 +34,7 @@ func (r SecretRow) secretsIn(fields ...*seal.Sealed) (all []Secret) {
 	return all
 }
 
-// Secrets lists the fields of a record that hold one.
+// Secrets returns the fields of the record that hold secrets.
 func (c *Connection) Secrets() []Secret {
 	return c.ID.SecretRow().secretsIn(&c.ClientSecret, &c.PreviousSecret)
 }
@@ -42,5 +44,5 @@ func (q *ConnectionRequest) Secrets() []Secret {
 func (w *Webhook) Secrets() []Secret    { return w.ID.SecretRow().secretsIn(&w.Secret, &w.Previous) }
 func (k *SigningKey) Secrets() []Secret { return SigningKeyRow(k.ID).secretsIn(&k.Private) }
 
-// Resealed is a secret as a record has it, and the same one sealed with another key or for another cluster.
+// Resealed pairs a stored secret with the same secret re-encrypted with another key or for another cluster.
 type Resealed struct{ Old, New seal.Sealed }

@@ -2,52 +2,53 @@ package directory
 
 import "slices"
 
-// MaxSessionsPerUser bounds the sessions that one user may hold; opening one more ends the oldest.
+// MaxSessionsPerUser is the maximum number of sessions per user. Opening another session ends the oldest one.
 const MaxSessionsPerUser = 50
 
-// SessionKind says how the person signed in. Numbers are append-only.
+// SessionKind records how the user signed in. The values are stored and must not be renumbered.
 type SessionKind uint8
 
 const (
-	// SessionSSO came through the organization's identity provider.
+	// SessionSSO is a sign-in through the organization's identity provider.
 	SessionSSO SessionKind = 0
-	// SessionLocal is of the root user or of an invited person, by means of ours.
+	// SessionLocal is a sign-in of the root user or an invited user without an identity provider.
 	SessionLocal SessionKind = 1
-	// SessionBreakGlass is of a break-glass address: it acts for the root user, on the settings of connections only.
+	// SessionBreakGlass is a sign-in with a break-glass address. The session acts as the root user, but is limited to
+	// connection settings.
 	SessionBreakGlass SessionKind = 2
 )
 
-// String names the kind as the API does.
+// String returns the kind's name in the API.
 func (k SessionKind) String() string { return nameOf(k, []string{"sso", "local", "break_glass"}) }
 
-// Session is a person's signed-in browser, as the ledger keeps it: the hash of its cookie, never the cookie.
+// Session is a user's browser session. The ledger stores only the hash of the session cookie.
 type Session struct {
 	ID           SessionID
 	Hash         Hash
 	Organization OrganizationID
 	User         ResourceID
 	UserNumber   Number
-	Connection   ConnectionID // of SessionSSO, else empty
+	Connection   ConnectionID // set only for SessionSSO
 	Created      Time
-	Expires      Time // absolute end
+	Expires      Time // absolute expiry time
 
 	Kind         SessionKind
-	Email        string          // of SessionBreakGlass: whose it is
-	Idle         Time            // it ends when it was not used for this long; 0: never for that
-	Seen         Time            // last use, up to a while behind, because uses are written in batches; 0: not since Created
-	Subject      string          // of SessionSSO: whom the provider authenticated, for logouts that it sends
-	ProviderSID  string          // the provider's own name of its session (OpenID Connect Back-Channel Logout §2.1)
+	Email        string          // for SessionBreakGlass, the address that signed in
+	Idle         Time            // idle timeout; 0 means none
+	Seen         Time            // last use, or 0 if unused since Created; may lag, because uses are recorded in batches
+	Subject      string          // for SessionSSO, the IdP's subject, used to match its logout requests
+	ProviderSID  string          // the IdP's session ID (OpenID Connect Back-Channel Logout §2.1)
 	Methods      []string        // amr (RFC 8176)
 	Context      string          // acr
-	Authed       Time            // when the person authenticated; 0: not known
-	Agent        string          // family of the browser, such as "Firefox on Linux"
-	Address      string          // from where it was opened
-	Applications []ApplicationID // that know of the session and are told when it ends, the first to join first
-	Seq          uint64          // of the command that opened it
-	Chains       []RefreshChain  // of public applications, the one that was used last first
+	Authed       Time            // when the user authenticated; 0 if unknown
+	Agent        string          // browser family, such as "Firefox on Linux"
+	Address      string          // IP address at sign-in
+	Applications []ApplicationID // applications to notify when the session ends, in the order in which they joined
+	Seq          uint64          // seq of the command that opened the session
+	Chains       []RefreshChain  // refresh chains of public applications, most recently used first
 }
 
-// Bounds of a session's texts and lists; longer ones are cut.
+// Limits on a session's fields. Larger values are truncated.
 const (
 	MaxSessionText         = 255
 	MaxSessionMethods      = 10
@@ -55,7 +56,8 @@ const (
 	MaxSessionIdle         = 30 * day
 )
 
-// EndsAt is when the session ends, unless it is used before: at Expires, or when it has been idle for too long.
+// EndsAt returns when the session ends if it is not used again. That is the earlier of Expires and the end of the idle
+// timeout.
 func (s *Session) EndsAt() Time {
 	if s.Idle > 0 {
 		return min(s.Expires, max(s.Seen, s.Created)+s.Idle)
@@ -63,10 +65,10 @@ func (s *Session) EndsAt() Time {
 	return s.Expires
 }
 
-// Expired reports whether the session is past its life at now.
+// Expired reports whether the session has expired at now.
 func (s *Session) Expired(now Time) bool { return now >= s.EndsAt() }
 
-// Truncate returns the session with its texts and lists cut to their bounds.
+// Truncate returns a copy of the session with its fields cut to their limits.
 func (s Session) Truncate() Session {
 	s.Idle = min(max(s.Idle, 0), MaxSessionIdle)
 	for _, text := range []*string{&s.Subject, &s.ProviderSID, &s.Context, &s.Agent, &s.Address} {
@@ -79,7 +81,8 @@ func (s Session) Truncate() Session {
 	return s
 }
 
-// ShouldTouch reports whether a use at now is worth writing down: idleness is judged with this grain.
+// ShouldTouch reports whether enough time has passed since the last recorded use to record a use at now. This interval
+// determines the precision of the idle timeout.
 func (s *Session) ShouldTouch(now Time) bool {
 	const minute = Time(60_000_000)
 	interval := minute
@@ -90,9 +93,9 @@ func (s *Session) ShouldTouch(now Time) bool {
 }
 
 const (
-	// DefaultSessionLifetime is the absolute life of sessions where an organization does not choose.
+	// DefaultSessionLifetime is the absolute lifetime of sessions if the organization does not set one.
 	DefaultSessionLifetime = 12 * hour
-	// BreakGlassLifetime is that of break-glass sessions, always.
+	// BreakGlassLifetime is the fixed lifetime of break-glass sessions.
 	BreakGlassLifetime = hour
 
 	hour = Time(3600 * 1_000_000)

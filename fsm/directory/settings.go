@@ -5,27 +5,28 @@ import (
 	"slices"
 )
 
-// Settings are what the operator decides for every organization of a region. The zero value is usable: no plans, SCIM off
-// until asked for, and only after sign-in is live.
+// Settings holds the operator's settings for all organizations of a region. The zero value is usable: there are no
+// plans, and SCIM is off until it is requested and can be enabled only after sign-in is active.
 type Settings struct {
 	SettingsFields
 	Modified Time
 	Version  uint64
 }
 
-// SettingsFields is what can be chosen about the region. They are those of command.SettingsFields, in the same order.
+// SettingsFields holds the configurable fields of the region. They must match command.SettingsFields, in the same
+// order.
 type SettingsFields struct {
-	Plans             []Plan            // empty: every organization may use everything
-	DefaultPlan       string            // the plan of organizations that name none; empty or one of Plans
-	NewSCIM           ProvisioningState // of an organization whose creator does not say
-	SCIMWithoutSignIn bool              // SCIM may be approved and activated before sign-in is live
-	RequestRate       int               // SCIM requests per second, organization and node; 0: the default; negative: no limit
-	ProviderPorts     []uint16          // of identity providers, beside 443
-	EventDays         int               // for how many days events are kept; 0: the default
-	EventMegabytes    int               // and how many MiB of them for each organization; 0: the default
+	Plans             []Plan            // if empty, every organization can use all features
+	DefaultPlan       string            // plan of organizations that have none set; empty or one of Plans
+	NewSCIM           ProvisioningState // default SCIM state of new organizations
+	SCIMWithoutSignIn bool              // SCIM can be approved and activated before sign-in is active
+	RequestRate       int               // SCIM requests per second per organization and node; 0 for the default, negative for no limit
+	ProviderPorts     []uint16          // ports that identity providers can use in addition to 443
+	EventDays         int               // retention of events in days; 0 for the default
+	EventMegabytes    int               // maximum size of an organization's events in MiB; 0 for the default
 }
 
-// Plan is what an organization may use.
+// Plan defines the features that an organization can use.
 type Plan struct {
 	Name   string
 	SignIn bool
@@ -33,21 +34,21 @@ type Plan struct {
 }
 
 const (
-	// MaxPlans bounds the plans of a region.
+	// MaxPlans is the maximum number of plans in a region.
 	MaxPlans = 50
-	// MaxProviderPorts bounds the ports of identity providers.
+	// MaxProviderPorts is the maximum length of ProviderPorts.
 	MaxProviderPorts = 20
-	// MaxEventDays and MaxEventMegabytes bound what the operator chooses about events.
+	// MaxEventDays and MaxEventMegabytes are the maximum values of EventDays and EventMegabytes.
 	MaxEventDays      = 365
 	MaxEventMegabytes = 1024
-	// DefaultRequestRate is the SCIM requests per second, organization and node, where the settings do not say.
+	// DefaultRequestRate is the default limit of SCIM requests per second per organization and node.
 	DefaultRequestRate = 100
 
 	maxPlanLength  = 64
 	maxRequestRate = 1_000_000
 )
 
-// Validate checks the fields that the operator chose.
+// Validate returns an error for the first invalid setting.
 func (s *Settings) Validate() error {
 	if len(s.Plans) > MaxPlans {
 		return Errorf(KindTooLarge, "plans", "at most %d plans", MaxPlans)
@@ -86,13 +87,14 @@ func (s *Settings) Validate() error {
 	return nil
 }
 
-// EventLimits returns for how long events are kept, and how many bytes of them for each organization.
+// EventLimits returns the retention period of events and the maximum size of an organization's events in bytes.
 func (s *Settings) EventLimits() (retention Time, size int) {
 	return Time(cmp.Or(s.EventDays, defaultEventDays)) * day, cmp.Or(s.EventMegabytes, defaultEventMegabytes) << 20
 }
 
-// Allows returns what an organization of a plan may use; the empty plan is the default plan. A plan that is not there, and
-// a default that was not chosen, allow nothing; where there are no plans at all, everything is allowed.
+// Allows returns the features of the named plan, or of the default plan if the name is empty. An unknown plan allows
+// nothing, and so does an empty name if no default plan is set. If the region has no plans at all, everything is
+// allowed.
 func (s *Settings) Allows(plan string) Plan {
 	if plan == "" {
 		plan = s.DefaultPlan
@@ -108,12 +110,12 @@ func (s *Settings) Allows(plan string) Plan {
 	return Plan{Name: plan}
 }
 
-// HasPlan reports whether an organization may have a plan of this name.
+// HasPlan reports whether name is the name of a plan, or is empty, which selects the default plan.
 func (s *Settings) HasPlan(name string) bool {
 	return name == "" || slices.ContainsFunc(s.Plans, func(p Plan) bool { return p.Name == name })
 }
 
-// Rate returns the SCIM requests per second, organization and node; 0 is unlimited.
+// Rate returns the limit of SCIM requests per second per organization and node, or 0 if there is no limit.
 func (s *Settings) Rate() int {
 	switch {
 	case s.RequestRate == 0:

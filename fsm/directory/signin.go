@@ -5,22 +5,22 @@ import (
 	"strings"
 )
 
-// SignInMethod says how somebody signed in. Numbers are append-only.
+// SignInMethod records how a user signed in. The values are stored and must not be renumbered.
 type SignInMethod uint8
 
 const (
-	// SignInProvider is the organization's identity provider.
+	// SignInProvider is a sign-in through the organization's identity provider.
 	SignInProvider SignInMethod = 1
-	// SignInLocal is a passkey or a code of ours, of the root user or of an invited person.
+	// SignInLocal is a sign-in of the root user or an invited user with a passkey or a code.
 	SignInLocal SignInMethod = 2
-	// SignInBreakGlass is a break-glass address.
+	// SignInBreakGlass is a sign-in with a break-glass address.
 	SignInBreakGlass SignInMethod = 3
 )
 
-// SignInMethodOf returns the way by which a session was opened.
+// SignInMethodOf returns the sign-in method that opens sessions of the given kind.
 func SignInMethodOf(kind SessionKind) SignInMethod { return SignInMethod(kind) + SignInProvider }
 
-// String names the way as the API does.
+// String returns the method's name in the API.
 func (m SignInMethod) String() string {
 	if names := [...]string{"", "provider", "local", "break_glass"}; int(m) < len(names) {
 		return names[m]
@@ -28,52 +28,54 @@ func (m SignInMethod) String() string {
 	return ""
 }
 
-// Valid reports whether there is such a way.
+// Valid reports whether m is a known method.
 func (m SignInMethod) Valid() bool { return m.String() != "" }
 
-// SignIn is one line of an organization's log of sign-ins: somebody signed in, or was refused. Of somebody
-// unknown it holds no more than the address. Rows are immutable and ordered by (Seq, Ordinal).
+// SignIn is a row in an organization's sign-in log. It records a successful or a refused sign-in. For an unknown user,
+// it holds only the email address. Rows are immutable and ordered by (Seq, Ordinal).
 type SignIn struct {
 	Seq     uint64
 	Ordinal uint32
 	At      Time
 	Method  SignInMethod
 
-	Reason    string // the service's code for why it was refused; empty: it was not
-	Reference string // that the log line has, and the page where it shows one; empty: neither
-	More      int    // refusals alike that have no row of their own, because there were too many at a time
+	Reason    string // reason code of a refusal; empty for a successful sign-in
+	Reference string // reference that appears in the server log and possibly on the error page; may be empty
+	More      int    // number of similar refusals that were merged into this row during a burst
 
-	Connection ConnectionID // of SignInProvider
-	User       ResourceID   // of a refusal: whom the identity was taken for, where it was for anybody
-	Session    SessionID    // that was opened
-	Email      string       // of the root user, of break glass; of somebody unknown who was refused, as it was typed or the provider said it
-	Linked     bool         // the identity was tied to the user by this sign-in
-	Agent      string       // family of the browser, such as "Firefox on Linux"
-	Address    string       // of the browser
-	Measures   string       // in numbers what was odd about what the provider sent, such as "status=429 bytes=0"; empty: nothing
+	Connection ConnectionID // set for SignInProvider
+	User       ResourceID   // for a refusal, the user that the identity matched, if any
+	Session    SessionID    // session that was opened
+	Email      string       // root or break-glass address, or the address that a refused unknown user entered or the IdP sent
+	Linked     bool         // this sign-in linked the identity to the user
+	Agent      string       // browser family, such as "Firefox on Linux"
+	Address    string       // IP address of the browser
+	Measures   string       // diagnostics about an unexpected response from the IdP, such as "status=429 bytes=0"
 }
 
-// Bounds of an organization's logs of sign-ins. There are two logs, so that refusals never push out successful sign-ins.
+// Limits on an organization's sign-in log. Refusals have a separate limit, so that they never evict successful
+// sign-ins.
 const (
-	BaseSignInLimit   = 5000    // and one more for each person and group that there ever was
-	HardSignInLimit   = 100_000 // however many people there are
+	BaseSignInLimit   = 5000    // plus one for each user and group ever created
+	HardSignInLimit   = 100_000 // regardless of the number of users
 	MaxRefusals       = 5000
-	LegacyMaxRefusals = 1000 // before the sixth level, when there was room for BaseSignInLimit of the others
+	LegacyMaxRefusals = 1000 // before level 6, when successful sign-ins were limited to BaseSignInLimit
 	SignInRetention   = 365 * day
-	MaxRefusalBatch   = 100 // refusals in one command
-	MaxRefusalAge     = day // how long ago a refusal may be that is written down
+	MaxRefusalBatch   = 100 // refusals per command
+	MaxRefusalAge     = day // how far in the past the time of a newly recorded refusal can be
 )
 
-// IsRefusal reports whether the row is a refusal.
+// IsRefusal reports whether the row records a refused sign-in.
 func (r *SignIn) IsRefusal() bool { return r.Reason != "" }
 
-// generalReasons are the words that programs know for reasons that were told apart later.
+// generalReasons maps reason codes that were split off later to the original code, which API clients already know.
 var generalReasons = map[string]string{"newcomer_domain": "newcomer_email", "newcomer_reserved": "newcomer_email"}
 
-// GeneralReason returns the reason in the word that programs know.
+// GeneralReason returns the row's reason code, or the more general code that it was split off from.
 func (r *SignIn) GeneralReason() string { return cmp.Or(generalReasons[r.Reason], r.Reason) }
 
-// Truncate returns the row with texts of its own, each within its bound.
+// Truncate returns a copy of the row with its strings cut to their limit. The strings are cloned, so that they do not
+// keep larger buffers alive.
 func (r SignIn) Truncate() *SignIn {
 	for _, text := range []*string{
 		&r.Reason, &r.Reference, (*string)(&r.Connection), (*string)(&r.User), (*string)(&r.Session), &r.Email, &r.Agent, &r.Address, &r.Measures,

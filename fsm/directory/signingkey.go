@@ -6,29 +6,30 @@ import (
 	"domicile/internal/seal"
 )
 
-// KeyUse is what a signing key of the region is for: a signature made for one use never counts for another.
+// KeyUse is the purpose of a signing key of the region. A signature for one purpose is never valid for another.
 type KeyUse string
 
 const (
 	// KeyIDToken signs ID tokens and logout tokens for applications.
 	KeyIDToken KeyUse = "id_token"
-	// KeyIDTokenRSA signs them for applications that chose RS256.
+	// KeyIDTokenRSA signs ID tokens and logout tokens for applications that use RS256.
 	KeyIDTokenRSA KeyUse = "id_token_rsa"
-	// KeyClientAssertion signs the client assertions of private_key_jwt, for providers that fetch our keys.
+	// KeyClientAssertion signs private_key_jwt client assertions for identity providers that fetch the region's public
+	// keys.
 	KeyClientAssertion KeyUse = "client_assertion"
-	// KeyCertificate signs them for providers that had our certificate uploaded.
+	// KeyCertificate signs client assertions for identity providers that require an uploaded certificate.
 	KeyCertificate KeyUse = "client_certificate"
 )
 
-// KeyUses lists the uses.
+// KeyUses returns all values of KeyUse.
 func KeyUses() []KeyUse {
 	return []KeyUse{KeyIDToken, KeyClientAssertion, KeyCertificate, KeyIDTokenRSA}
 }
 
-// Valid reports whether u is one of the uses.
+// Valid reports whether u is a known key use.
 func (u KeyUse) Valid() bool { return slices.Contains(KeyUses(), u) }
 
-// RotationInterval is the age of the newest key of a use at which another one is made.
+// RotationInterval returns how old the newest key for u can get before a new key is created.
 func (u KeyUse) RotationInterval() Time {
 	if u == KeyCertificate {
 		return CertificateLifetime - certificateOverlap
@@ -36,7 +37,8 @@ func (u KeyUse) RotationInterval() Time {
 	return keyRotationInterval
 }
 
-// Algorithm is what keys of a use sign with. Entra ID, for which the certificate is, takes RSA only, and documents PS256.
+// Algorithm returns the signing algorithm of keys for u. The certificate is meant for Entra ID, which accepts only RSA
+// and documents PS256.
 func (u KeyUse) Algorithm() string {
 	switch u {
 	case KeyCertificate:
@@ -47,32 +49,34 @@ func (u KeyUse) Algorithm() string {
 	return AlgorithmEC
 }
 
-// SigningKey is a key of the region. It is published from its Created on, signs from an hour later on, so that those who keep key
-// sets know it by then, and stays published for a day after the next key signs. What a certificate's key does, Certified tells.
+// SigningKey is a signing key of the region. It is published when it is created, but starts signing only an hour later,
+// so that cached key sets include it by then. It stays published for a day after the next key starts signing. For keys
+// with a certificate, see CertificateKeys.
 type SigningKey struct {
 	ID      string // kid
 	Use     KeyUse
-	Private seal.Sealed // PKCS #8 PEM; place: organization "", row = kid, field = "signing_key"
-	Public  string      // JWK, canonical JSON; with x5c and x5t#S256 where there is a certificate
+	Private seal.Sealed // PKCS #8 PEM, sealed for no organization, the kid and the field "signing_key"
+	Public  string      // JWK as canonical JSON; includes x5c and x5t#S256 if the key has a certificate
 	Created Time
 }
 
 const (
-	// CertificateLifetime is how long the certificate of a key of KeyCertificate is valid.
+	// CertificateLifetime is the validity period of the certificate of a KeyCertificate key.
 	CertificateLifetime = 2 * 365 * day
-	// MaxSigningKeys bounds the keys of one use; the oldest goes.
+	// MaxSigningKeys is the maximum number of keys per KeyUse. The oldest key is dropped first.
 	MaxSigningKeys = 4
-	// MaxSigningKeyText bounds the id and each half of a key, in bytes.
+	// MaxSigningKeyText is the maximum size in bytes of each of a key's ID, private key and public key.
 	MaxSigningKeyText = 4096
 
 	keyRotationInterval = 30 * day
 	keyActivationDelay  = hour
 	keyOverlap          = day
 
-	certificateOverlap = 180 * day // for owners to upload the next certificate
+	certificateOverlap = 180 * day // gives owners time to upload the next certificate
 )
 
-// ActiveSigningKey picks, of the keys of one use with the oldest first, the one to sign with now. The first key of all signs at once.
+// ActiveSigningKey returns the key to sign with at now. keys must have the same KeyUse and be sorted oldest first. The
+// very first key is active immediately.
 func ActiveSigningKey(keys []*SigningKey, now Time) (*SigningKey, bool) {
 	for i := len(keys) - 1; i >= 0; i-- {
 		if now >= keys[i].Created+keyActivationDelay || i == 0 {
@@ -82,7 +86,8 @@ func ActiveSigningKey(keys []*SigningKey, now Time) (*SigningKey, bool) {
 	return nil, false
 }
 
-// PublishedKeys picks, of the keys of one use with the oldest first, those whose signatures may still be checked.
+// PublishedKeys returns the keys that verifiers may still need at now. keys must have the same KeyUse and be sorted
+// oldest first.
 func PublishedKeys(keys []*SigningKey, now Time) []*SigningKey {
 	for i := range keys {
 		if i+1 == len(keys) || now < keys[i+1].Created+keyActivationDelay+keyOverlap {
@@ -92,8 +97,9 @@ func PublishedKeys(keys []*SigningKey, now Time) []*SigningKey {
 	return nil
 }
 
-// CertificateKeys picks, of the keys of KeyCertificate with the oldest first, those whose certificates are valid, the newest first:
-// at most two. People upload certificates when they find the time, so a provider may still have the older one only.
+// CertificateKeys returns up to two keys whose certificates are valid at now, newest first. keys must be KeyCertificate
+// keys, sorted oldest first. Certificates are uploaded manually, so an identity provider may still have only the older
+// one.
 func CertificateKeys(keys []*SigningKey, now Time) []*SigningKey {
 	var certified []*SigningKey
 	for _, key := range slices.Backward(keys) {
@@ -104,9 +110,9 @@ func CertificateKeys(keys []*SigningKey, now Time) []*SigningKey {
 	return certified
 }
 
-// CertificateKeysFor returns the keys of Certified in the order in which to try them at a connection's provider. Nobody knows which
-// certificate is there; it is likely to be the one of the time when the connection was made, unless its owner has told an end
-// that the older one does not reach.
+// CertificateKeysFor returns the result of CertificateKeys in the order in which to try the keys at the connection's
+// identity provider. It is not known which certificate was uploaded. The best guess is the one that was current when
+// the connection was created, unless the owner has entered an expiry date well past that of the older certificate.
 func CertificateKeysFor(c *Connection, keys []*SigningKey, now Time) []*SigningKey {
 	certified := CertificateKeys(keys, now)
 	if len(certified) < 2 {

@@ -49,7 +49,8 @@ func TestSigningKeys_activeAndPublishedKeys(t *testing.T) {
 	}
 }
 
-// A signature that was made at any time can be checked for the life of an ID token, and the key was known an hour before.
+// A key must be published an hour before it signs, and must stay published for the lifetime of any ID token that it
+// signed.
 func TestSigningKeys_arePublishedBeforeAndAfterUse(t *testing.T) {
 	var keys []*directory.SigningKey
 	for now := directory.Time(0); now < 100*oneDay; now += hour {
@@ -72,7 +73,8 @@ func TestSigningKeys_arePublishedBeforeAndAfterUse(t *testing.T) {
 	}
 }
 
-// Which certificate a provider has is guessed by when its connection was made, and by the end that its owner told.
+// The uploaded certificate is guessed from the connection's creation time and from the expiry date that its owner
+// entered.
 func TestCertificateKeysFor(t *testing.T) {
 	const older, newest = 100 * oneDay, 100*oneDay + 550*oneDay
 	keys := []*directory.SigningKey{{ID: "1", Created: older}, {ID: "2", Created: newest}}
@@ -100,7 +102,7 @@ func TestCertificateKeysFor(t *testing.T) {
 	}
 }
 
-// Owners have half a year to upload the next certificate, and a provider that has either one is served at any time.
+// Owners have half a year to upload the next certificate. During that time, both certificates must work.
 func TestCertificateKeys_overlapForHalfAYear(t *testing.T) {
 	var keys []*directory.SigningKey
 	for now := directory.Time(0); now < 3000*oneDay; now += oneDay {

@@ -7,13 +7,14 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-// plainLetters are what people type in place of letters that have no mark to leave out.
+// plainLetters transliterates letters that do not decompose into a base letter and a diacritic.
 var plainLetters = strings.NewReplacer("ø", "o", "æ", "ae", "œ", "oe", "ł", "l", "đ", "d", "ð", "d", "þ", "th", "ı", "i")
 
-// umlauts are written so where they are missing.
+// umlauts replaces umlauts and similar letters with their conventional two-letter spellings.
 var umlauts = strings.NewReplacer("ä", "ae", "ö", "oe", "ü", "ue", "å", "aa", "ø", "oe")
 
-// StripDiacritics returns a folded text without marks: "muller" for "müller". Names are sorted by it.
+// StripDiacritics removes the diacritics from a folded string, turning "müller" into "muller". The result is used to
+// sort names.
 func StripDiacritics(folded string) string {
 	if IsASCII(folded) {
 		return folded
@@ -27,7 +28,8 @@ func StripDiacritics(folded string) string {
 	return plainLetters.Replace(norm.NFC.String(bare))
 }
 
-// Spellings returns a folded text with the other ways to type it, each behind a tab, for searches: "müller", "muller" and "mueller".
+// Spellings returns a folded string followed by its alternative spellings, separated by tabs, for use in searches. For
+// "müller", the alternatives are "muller" and "mueller".
 func Spellings(folded string) string {
 	if IsASCII(folded) {
 		return folded
@@ -41,7 +43,7 @@ func Spellings(folded string) string {
 	return all
 }
 
-// ContainsSpelling reports whether a folded text has a folded part, in any of its spellings.
+// ContainsSpelling reports whether any spelling of text contains part. Both arguments must be folded.
 func ContainsSpelling(text, part string) bool {
 	return strings.Contains(text, part) || !IsASCII(text) && strings.Contains(Spellings(text), part)
 }

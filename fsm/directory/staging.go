@@ -1,19 +1,20 @@
 package directory
 
-// Bounds of staged changes. A change is kept for StagedTTL after its last part.
+// Limits on staged changes. A change expires StagedTTL after its last part was added.
 const (
 	MaxStagedChanges = 16        // per organization
-	MaxStagedNumbers = 1_000_000 // of all staged changes of an organization
-	MaxStagedParts   = 1000      // of one change
-	MaxStagedIDs     = 3000      // that a service should put into one command, so that it fits into one entry
+	MaxStagedNumbers = 1_000_000 // member numbers in all staged changes of an organization
+	MaxStagedParts   = 1000      // per change
+	MaxStagedIDs     = 3000      // IDs that a service should send per command, so that the command fits in one log entry
 	StagedTTL        = Time(120_000_000)
 )
 
-// ChangeID names a staged change: 128 random bits made by the service. The zero value names none.
+// ChangeID identifies a staged change. It consists of 128 random bits that the service generates. The zero value means
+// no change.
 type ChangeID [16]byte
 
-// StagedChange is a change of a group's members that is larger than one command: its parts wait here until one command
-// uses them all. Records are immutable: a further part makes a new one.
+// StagedChange is a change of a group's members that is too large for one command. Its parts are stored until a final
+// command applies them all. Records are immutable, so adding a part creates a new record.
 type StagedChange struct {
 	ID           ChangeID
 	Organization OrganizationID
@@ -21,13 +22,13 @@ type StagedChange struct {
 	Expires      Time
 }
 
-// StagedPart is what one command added to a staged change, in any order and possibly with repetitions.
+// StagedPart holds the members that one command added to a staged change. They are unsorted and may contain duplicates.
 type StagedPart struct{ Add, Remove []Number }
 
-// Expired reports whether the change is past its life at now.
+// Expired reports whether the change has expired at now.
 func (c *StagedChange) Expired(now Time) bool { return now >= c.Expires }
 
-// MemberCount counts the numbers of all parts.
+// MemberCount returns the total number of additions and removals in all parts.
 func (c *StagedChange) MemberCount() int {
 	n := 0
 	for _, part := range c.Parts {

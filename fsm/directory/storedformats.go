@@ -20,7 +20,7 @@ var storedFormatsJSON []byte
 type formatTable struct {
 	stored  map[string]string // by current format
 	current map[string]string // by stored format
-	catalog *message.Catalog  // of stored formats
+	catalog *message.Catalog  // parses messages in the stored formats
 }
 
 var storedFormats = sync.OnceValue(func() formatTable {
@@ -43,7 +43,8 @@ func (e *Error) StoredDetail() string {
 	return e.Detail
 }
 
-// StoredError is the inverse of StoredDetail: it returns an error in the current wording. A text in no known format is kept as it is.
+// StoredError is the inverse of StoredDetail: it returns an error in the current wording. A message that matches no
+// known format is left unchanged.
 func StoredError(kind Kind, field, stored string) *Error {
 	table := storedFormats()
 	if m, ok := table.catalog.Parse(stored); ok {

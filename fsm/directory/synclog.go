@@ -6,28 +6,29 @@ import (
 	"unicode/utf8"
 )
 
-// Bounds of an organization's sync log. Over MaxSyncText the oldest rows lose Document and Operations and stay.
+// Limits on an organization's sync log. When MaxSyncText is exceeded, the oldest rows are kept, but their Document and
+// Operations are cleared.
 const (
-	MaxSyncIdle         = 2000      // rows that changed nothing
-	MaxSyncFailures     = 5000      // rows of failures
-	BaseSyncChangeLimit = 10_000    // rows of changes, and one more for each person and group that there ever was
-	HardSyncChangeLimit = 1_000_000 // rows of changes, however many people there are
-	MaxSyncRows         = 1000      // of all, before the sixth level
-	MaxSyncText         = 256 << 10 // bytes of Document and Operations of all rows
-	MaxSyncDocument     = 8 << 10   // bytes of a Document that a service sends
-	MaxSyncBatch        = 200       // rows in one command
+	MaxSyncIdle         = 2000      // rows of requests that changed nothing
+	MaxSyncFailures     = 5000      // rows of failed requests
+	BaseSyncChangeLimit = 10_000    // rows of changes, plus one for each user and group ever created
+	HardSyncChangeLimit = 1_000_000 // rows of changes, regardless of the number of users
+	MaxSyncRows         = 1000      // total number of rows, before level 6
+	MaxSyncText         = 256 << 10 // total bytes of Document and Operations in all rows
+	MaxSyncDocument     = 8 << 10   // bytes of a Document that a service submits
+	MaxSyncBatch        = 200       // rows per command
 	SyncLogRetention    = 30 * day
 )
 
 const day = Time(24 * 3600 * 1_000_000)
 
-// Day counts the days before a time, in UTC; DayTime is when such a day begins.
+// Day returns the number of whole days from the Unix epoch to t, in UTC.
 func (t Time) Day() int64 { return int64(t / day) }
 
-// DayTime returns the first moment of a day, as Day counts them.
+// DayTime returns the start of day n, where n is a result of Time.Day.
 func DayTime(n int64) Time { return Time(n) * day }
 
-// Bounds of a row's texts in bytes, and of its lists.
+// Limits on the size of a row's strings, in bytes, and on the length of its lists.
 const (
 	maxSyncID         = 128
 	maxSyncName       = 200
@@ -40,10 +41,11 @@ const (
 	maxSyncLeftOut    = 20
 )
 
-// SyncMethod says what was done: an HTTP method, or a tool of the owner. Numbers are append-only.
+// SyncMethod is the operation that a row records: an HTTP method, or an action of an owner. The values are stored and
+// must not be renumbered.
 type SyncMethod uint8
 
-// The methods.
+// Operations in the sync log.
 const (
 	SyncGet     SyncMethod = 1
 	SyncPost    SyncMethod = 2
@@ -61,7 +63,7 @@ var syncMethodNames = [...]string{
 	SyncConvert: "convert", SyncRename: "rename", SyncRestore: "restore", SyncErase: "erase",
 }
 
-// String names the method as the API does; an unknown one is empty.
+// String returns the method's name in the API, or "" if the method is unknown.
 func (m SyncMethod) String() string {
 	if int(m) < len(syncMethodNames) {
 		return syncMethodNames[m]
@@ -69,7 +71,7 @@ func (m SyncMethod) String() string {
 	return ""
 }
 
-// ParseSyncMethod reads what String gives; ok is false for any other text.
+// ParseSyncMethod is the inverse of SyncMethod.String. ok is false if the name is unknown.
 func ParseSyncMethod(name string) (m SyncMethod, ok bool) {
 	i := slices.Index(syncMethodNames[:], name)
 	if i <= 0 {
@@ -81,16 +83,16 @@ func ParseSyncMethod(name string) (m SyncMethod, ok bool) {
 // SyncNote describes a request, so that the ledger can write its row in the sync log.
 type SyncNote struct {
 	Method     SyncMethod
-	Request    string   // the request id, at most 64 bytes
-	Client     string   // the product of the User-Agent, at most 80 bytes
-	Operations string   // a PATCH as it was understood, canonical text of at most 2 KiB
+	Request    string   // request ID, at most 64 bytes
+	Client     string   // product name from the User-Agent header, at most 80 bytes
+	Operations string   // parsed PATCH operations in canonical form, at most 2 KiB
 	Changes    []string // names of attributes that changed, at most 30
-	Quirks     []string // those of the request, at most 20
-	LeftOut    []string // names and members of the request that are not known and were passed over, at most 20
+	Quirks     []string // deviations from the RFCs that were tolerated, at most 20
+	LeftOut    []string // unknown attribute names and members that were ignored, at most 20
 }
 
-// SyncRow is one line of an organization's sync log: a write or a failure of the connection to its IdP, or a use of an
-// owner's tool. Rows are immutable and ordered by (Seq, Ordinal).
+// SyncRow is a row in an organization's sync log. It records a write or a failed request of the IdP, or an action of an
+// owner. Rows are immutable and ordered by (Seq, Ordinal).
 type SyncRow struct {
 	Seq      uint64
 	Ordinal  uint32
@@ -99,22 +101,23 @@ type SyncRow struct {
 	Resource string // "User", "Group" or empty
 	ID       ResourceID
 	Name     string // userName or displayName
-	Status   int    // of the answer; 0 for what the ledger itself accepted
+	Status   int    // HTTP status of the response; 0 for writes that the ledger itself recorded
 	Changed  bool   // false for a write that changed nothing
-	Detail   string // the text of a failure, at most 500 bytes
-	ScimType string // of a failure (RFC 7644 §3.12)
+	Detail   string // error message, at most 500 bytes
+	ScimType string // SCIM error type (RFC 7644 §3.12)
 	SyncNote
 	// Document is the resource as it was stored, or the redacted body of a request that failed.
 	Document string
 }
 
-// Failed reports whether the row is a failure.
+// Failed reports whether the row records a failed request.
 func (r *SyncRow) Failed() bool { return r.Status >= 400 }
 
-// TextSize counts the bytes that MaxSyncText bounds.
+// TextSize returns the number of bytes that count toward MaxSyncText.
 func (r *SyncRow) TextSize() int { return len(r.Document) + len(r.Operations) }
 
-// Truncate returns the row with every text and list within its bound: texts are cut, a Document over MaxSyncDocument is left out.
+// Truncate returns a copy of the row with its strings and lists cut to their limits. A Document that exceeds
+// MaxSyncDocument is omitted.
 func (r SyncRow) Truncate() SyncRow {
 	r.ID = ResourceID(Truncate(string(r.ID), maxSyncID))
 	r.Name = Truncate(r.Name, maxSyncName)
@@ -129,7 +132,7 @@ func (r SyncRow) Truncate() SyncRow {
 	return r
 }
 
-// Truncate returns the note with every text and list within its bound.
+// Truncate returns a copy of the note with its strings and lists cut to their limits.
 func (n SyncNote) Truncate() SyncNote {
 	n.Request = Truncate(n.Request, maxSyncWord)
 	n.Client = Truncate(n.Client, maxSyncClient)
@@ -140,7 +143,7 @@ func (n SyncNote) Truncate() SyncNote {
 	return n
 }
 
-// Truncate returns at most n bytes of s, at the end of a character and with a mark where something is missing.
+// Truncate shortens s to at most n bytes. It cuts at a rune boundary, and ends a shortened string with an ellipsis.
 func Truncate(s string, n int) string {
 	const ellipsis = "…"
 	if len(s) <= n {
@@ -165,7 +168,7 @@ func truncateList(list []string, n int) []string {
 	return list
 }
 
-// Clone returns the row with texts of its own, so that it keeps nothing else alive.
+// Clone returns a deep copy of the row, which does not keep the buffers of the original strings alive.
 func (r SyncRow) Clone() SyncRow {
 	for _, text := range []*string{
 		&r.Actor, &r.Resource, (*string)(&r.ID), &r.Name, &r.Detail, &r.ScimType, &r.Request, &r.Client, &r.Operations, &r.Document,
@@ -184,18 +187,18 @@ func cloneStrings(list []string) []string {
 	return list
 }
 
-// SyncOutcome is the result of a request. Rows of one outcome never push out those of another.
+// SyncOutcome is the result of a request. Rows with one outcome never evict rows with another.
 type SyncOutcome uint8
 
-// The outcomes, and how many there are.
+// Outcomes of requests. NumSyncOutcomes is the number of outcomes.
 const (
-	SyncIdle SyncOutcome = iota // all was so already
+	SyncIdle SyncOutcome = iota // the request changed nothing
 	SyncFailed
 	SyncChanged
 	NumSyncOutcomes
 )
 
-// SyncCommon is what the rows of one sync have in common.
+// SyncCommon holds the fields that are usually identical in all rows of one sync run.
 type SyncCommon struct {
 	Actor    string
 	Resource string
@@ -209,7 +212,7 @@ type SyncCommon struct {
 	LeftOut  []string
 }
 
-// Common returns what the row has in common with others.
+// Common returns the fields that the row can share with other rows.
 func (r *SyncRow) Common() SyncCommon {
 	return SyncCommon{r.Actor, r.Resource, r.Status, r.Changed, r.ScimType, r.Method, r.Client, r.Changes, r.Quirks, r.LeftOut}
 }
@@ -225,14 +228,14 @@ func (c *SyncCommon) Outcome() SyncOutcome {
 	return SyncIdle
 }
 
-// Equal reports whether both say the same.
+// Equal reports whether all fields of c and d are equal.
 func (c *SyncCommon) Equal(d *SyncCommon) bool {
 	return c.Actor == d.Actor && c.Resource == d.Resource && c.Status == d.Status && c.Changed == d.Changed && c.ScimType == d.ScimType &&
 		c.Method == d.Method && c.Client == d.Client && slices.Equal(c.Changes, d.Changes) && slices.Equal(c.Quirks, d.Quirks) &&
 		slices.Equal(c.LeftOut, d.LeftOut)
 }
 
-// Clone returns the same with texts of its own, so that it keeps nothing else alive.
+// Clone returns a deep copy of c, which does not keep the buffers of the original strings alive.
 func (c SyncCommon) Clone() *SyncCommon {
 	for _, text := range []*string{&c.Actor, &c.Resource, &c.ScimType, &c.Client} {
 		*text = strings.Clone(*text)
@@ -241,12 +244,12 @@ func (c SyncCommon) Clone() *SyncCommon {
 	return &c
 }
 
-// SyncCounts tells about an organization's sync log as a whole.
+// SyncCounts holds statistics about an organization's sync log.
 type SyncCounts struct {
 	Rows        int
-	Failures    uint64 // since the beginning; never goes down
+	Failures    uint64 // total number of failures; never decreases
 	LastFailure Time
-	Notified    uint64 // Failures when the owners were last told of them
+	Notified    uint64 // value of Failures when the owners were last notified
 	NotifiedAt  Time
-	Dropped     Time // of the newest row that was dropped early, because the log was full
+	Dropped     Time // time of the newest row that was evicted early because the log was full
 }

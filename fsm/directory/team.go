@@ -6,11 +6,11 @@ import (
 	"strings"
 )
 
-// TeamID names a team: 32 hex digits. Applications keep it.
+// TeamID identifies a team. It consists of 32 hex digits, and applications store it.
 type TeamID string
 
-// Team is a set of people as applications see it. Kept is a team that was made by hand, or that a group makes and that has members by
-// hand; all others are there for as long as their group is.
+// Team is a set of users as applications see it. The ledger stores only manually created teams, and automatic teams
+// that have manually added members. All other teams are derived from their group and exist as long as it does.
 type Team struct {
 	ID TeamID
 	TeamFields
@@ -20,15 +20,15 @@ type Team struct {
 	Version  uint64
 }
 
-// TeamFields is what is chosen about a team. They are those of api.TeamFields, in the same order.
+// TeamFields holds the configurable fields of a team. They must match api.TeamFields, in the same order.
 type TeamFields struct {
 	Name string
 }
 
-// MaxTeams bounds the teams of an organization that are kept.
+// MaxTeams is the maximum number of stored teams per organization.
 const MaxTeams = 10_000
 
-// Validate checks what a person chose.
+// Validate validates the team's name.
 func (t *Team) Validate() error {
 	if strings.TrimSpace(t.Name) == "" || len(t.Name) > maxNameLength {
 		return Errorf(KindInvalid, "name", "%s must have 1 to %d characters", "name", maxNameLength)
@@ -36,8 +36,8 @@ func (t *Team) Validate() error {
 	return nil
 }
 
-// AutomaticTeam is the id of the team that a group makes. It is a pure function of the ids of organization and group, so that
-// it survives renaming, and a change of mode and back, and is the same on every node.
+// AutomaticTeam returns the ID of a group's automatic team. The ID depends only on the organization ID and the group
+// ID, so it is the same on every node, and it survives renaming the group and switching modes.
 func AutomaticTeam(org OrganizationID, group ResourceID) TeamID {
 	sum := sha256.Sum256([]byte("automatic team\x00" + string(org) + "\x00" + string(group)))
 	return TeamID(hex.EncodeToString(sum[:16]))

@@ -2,7 +2,7 @@ package directory
 
 import "testing"
 
-// The id of a team is public: applications store it. So it must never change, whatever the group is called.
+// Applications store team IDs, so the ID of an automatic team must never change, even if its group is renamed.
 func TestAutomaticTeam(t *testing.T) {
 	team := AutomaticTeam("org", "group")
 	if want := TeamID("8b5a3e4112d0c4603f603ba64435e654"); team != want {

@@ -2,10 +2,11 @@ package directory
 
 import "unicode/utf8"
 
-// ValidateText refuses control and lost characters, which no list, log or page shows as they are.
+// ValidateText rejects control characters and the Unicode replacement character, which lists, logs and pages cannot
+// display correctly.
 func ValidateText(field, text string) error {
 	for _, r := range text {
-		if r == utf8.RuneError { // broken UTF-8, half of a surrogate pair, or what somebody else made of them
+		if r == utf8.RuneError { // invalid UTF-8, an unpaired surrogate, or a U+FFFD that other software substituted for one
 			return Errorf(KindInvalid, field,
 				"%s contains a character that was lost in copying (U+FFFD)", field)
 		}

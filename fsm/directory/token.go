@@ -1,21 +1,22 @@
 package directory
 
-// TokenKind says what a token is good for. Numbers are append-only.
+// TokenKind is the type of a SCIM token. The values are stored and must not be renumbered.
 type TokenKind uint8
 
 const (
-	// TokenBearer is a token that an owner copied into the IdP.
+	// TokenBearer is a static token that an owner copies into the IdP's configuration.
 	TokenBearer TokenKind = 0
 	// TokenAccess is an OAuth 2.0 access token (RFC 6749 §1.4).
 	TokenAccess TokenKind = 1
-	// TokenRefresh only buys new access tokens (RFC 6749 §1.5); it opens nothing else.
+	// TokenRefresh is an OAuth 2.0 refresh token, which can only be exchanged for access tokens (RFC 6749 §1.5).
 	TokenRefresh TokenKind = 2
 )
 
-// Valid reports whether k is one of the kinds.
+// Valid reports whether k is a known kind.
 func (k TokenKind) Valid() bool { return k <= TokenRefresh }
 
-// Limit returns how many tokens of the kind an organization, or else a client, may hold.
+// Limit returns the maximum number of tokens of this kind: per organization for bearer tokens, and per client for OAuth
+// tokens.
 func (k TokenKind) Limit() int {
 	if k == TokenBearer {
 		return MaxTokens
@@ -24,34 +25,35 @@ func (k TokenKind) Limit() int {
 }
 
 const (
-	// MaxTokens bounds the bearer tokens of an organization; one more is refused.
+	// MaxTokens is the maximum number of bearer tokens per organization. Creating more is rejected.
 	MaxTokens = 100
-	// MaxSCIMClientTokens bounds the tokens of one kind of an OAuth 2.0 client; one more takes the place of the oldest.
+	// MaxSCIMClientTokens is the maximum number of tokens of each kind per OAuth 2.0 client. At the limit, a new token
+	// replaces the oldest.
 	MaxSCIMClientTokens = 20
 )
 
-// Token is a credential of an organization's IdP, as the ledger keeps it: a hash, never the token (RFC 6750).
+// Token is a SCIM token of an organization's IdP (RFC 6750). The ledger stores only its hash.
 type Token struct {
 	ID           TokenID
 	Organization OrganizationID
 	Hash         Hash
 	Kind         TokenKind
-	Client       SCIMClientID // who holds an access or refresh token; empty for a bearer token
+	Client       SCIMClientID // client that holds an access or refresh token; empty for a bearer token
 	Name         string
-	Hint         string // the token's last four characters, so that an owner can tell tokens apart
+	Hint         string // last four characters of the token, to help owners identify it
 	Created      Time
-	Expires      Time   // 0: never
-	LastUsed     Time   // 0: never; up to a while behind, because uses are written in batches
-	LastIP       string // from where it was used last
+	Expires      Time   // 0 means never
+	LastUsed     Time   // 0 if never used; may lag, because uses are recorded in batches
+	LastIP       string // IP address of the last use
 }
 
-// Expired reports whether the token is past its life at now.
+// Expired reports whether the token has expired at now.
 func (t *Token) Expired(now Time) bool { return t.Expires != 0 && now >= t.Expires }
 
-// CanAuthenticate reports whether the token authenticates SCIM requests at now.
+// CanAuthenticate reports whether the token can authenticate SCIM requests at now.
 func (t *Token) CanAuthenticate(now Time) bool { return t.Kind != TokenRefresh && !t.Expired(now) }
 
-// ValidateTokenName wants 1 to 200 characters.
+// ValidateTokenName checks that name is 1 to 200 bytes long.
 func ValidateTokenName(name string) error {
 	if name == "" || len(name) > maxNameLength {
 		return Errorf(KindInvalid, "name", "%s must have 1 to %d characters", "name", maxNameLength)

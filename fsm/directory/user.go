@@ -8,25 +8,25 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-// Source says who brought a user or a group into the organization.
+// Source records how a user or group was added to the organization.
 type Source uint8
 
 const (
 	// SourceSCIM is a resource that the organization's IdP provisioned.
 	SourceSCIM Source = 1
-	// SourceInvited is a person who was invited by hand.
+	// SourceInvited is a user who was invited manually.
 	SourceInvited Source = 2
-	// SourceRoot is the organization's root user: never visible to SCIM, never linked to an IdP.
+	// SourceRoot is the organization's root user, who is never visible to SCIM or linked to an IdP.
 	SourceRoot Source = 3
-	// SourceJIT is a person who signed in through the identity provider before SCIM knew them, see
+	// SourceJIT is a user who was created by signing in through the identity provider before being provisioned. See
 	// ConnectionSettings.JustInTime.
 	SourceJIT Source = 4
 )
 
-// Valid reports whether s is one of the sources.
+// Valid reports whether s is a known source.
 func (s Source) Valid() bool { return s >= SourceSCIM && s <= SourceJIT }
 
-// User is one person in one organization, as the ledger keeps it. Records are immutable: a change makes a new one.
+// User is the record of one person in one organization. Records are immutable, so every change creates a new one.
 type User struct {
 	ID     ResourceID
 	Number Number
@@ -37,17 +37,18 @@ type User struct {
 
 	UserName    string // as given (RFC 7643 §4.1.1)
 	UserNameKey string // Fold(UserName), unique in the organization
-	ExternalID  string // the IdP's own id, case-exact, not unique by decree (RFC 7643 §3.1)
-	DisplayName string // what to call the person on a page
+	ExternalID  string // the IdP's own ID; case-sensitive, and not required to be unique (RFC 7643 §3.1)
+	DisplayName string // name to display on pages
 	Emails      []string
-	// Attributes is the canonical SCIM document without id, meta, groups: what scim answers after splicing in its header.
+	// Attributes is the canonical SCIM document without id, meta and groups. The SCIM service adds those when it builds
+	// a response.
 	Attributes Document
 	Created    Time
 	Modified   Time
-	Version    uint64 // seq of the command that last changed it: the ETag
+	Version    uint64 // seq of the last command that changed the user; used as the ETag
 }
 
-// Email returns the folded primary address, empty where there is none.
+// Email returns the user's folded primary email address, or "" if the user has none.
 func (u *User) Email() string {
 	if len(u.Emails) == 0 {
 		return ""
@@ -55,7 +56,8 @@ func (u *User) Email() string {
 	return u.Emails[0]
 }
 
-// PersonalName returns what people call the person; empty where there is nothing but an address or an account.
+// PersonalName returns the user's display name. It returns "" if that is not a person's name, because it is an email
+// address or belongs to the root user.
 func (u *User) PersonalName() string {
 	if u.Source == SourceRoot || strings.Contains(u.DisplayName, "@") {
 		return ""
@@ -63,29 +65,31 @@ func (u *User) PersonalName() string {
 	return u.DisplayName
 }
 
-// MatchesSearch reports whether the user name, the display name or an address is Like a folded text.
+// MatchesSearch reports whether the user name, the display name or an email address contains the folded search term, in
+// any spelling.
 func (u *User) MatchesSearch(term string) bool {
 	return ContainsSpelling(u.UserNameKey, term) || ContainsSpelling(Fold(u.DisplayName), term) ||
 		slices.ContainsFunc(u.Emails, func(email string) bool { return ContainsSpelling(email, term) })
 }
 
-// Group is one SCIM group of one organization. Its members are kept apart, as pairs of numbers.
+// Group is a SCIM group in an organization. Its members are stored separately, as pairs of numbers.
 type Group struct {
 	ID             ResourceID
 	Number         Number
 	Source         Source
 	DisplayName    string // as given (RFC 7643 §4.2)
-	DisplayNameKey string // Fold(DisplayName), shared only by groups that are HasDifferentExternalID
+	DisplayNameKey string // Fold(DisplayName); unique, except among groups that satisfy HasDifferentExternalID
 	ExternalID     string
-	Attributes     string     // the canonical SCIM document without id, meta, members
-	Former         ResourceID // Origin of the deleted group whose place it took; empty: none
-	Team           TeamID     // AutomaticTeam, if an identity provider made the group: follows from the ids, and is not in snapshots
+	Attributes     string     // canonical SCIM document without id, meta and members
+	Former         ResourceID // Origin of the deleted group that this group replaced, if any
+	Team           TeamID     // AutomaticTeam of a provisioned group; derived from the IDs and not stored in snapshots
 	Created        Time
 	Modified       Time
 	Version        uint64
 }
 
-// Origin is what teams and mappings call the group: the id of the first of the groups that took each other's place.
+// Origin returns the ID by which teams and mappings refer to the group. If the group replaced deleted groups, this is
+// the ID of the first of them.
 func (g *Group) Origin() ResourceID {
 	if g.Former != "" {
 		return g.Former
@@ -93,23 +97,25 @@ func (g *Group) Origin() ResourceID {
 	return g.ID
 }
 
-// HasDifferentExternalID reports whether the group and another one of the same name are two groups of the identity provider's directory:
-// both have an externalId, and these differ.
+// HasDifferentExternalID reports whether g.ExternalID and externalID are both set and differ. In that case, two groups
+// with the same name are distinct groups at the identity provider.
 func (g *Group) HasDifferentExternalID(externalID string) bool {
 	return g.ExternalID != "" && externalID != "" && g.ExternalID != externalID
 }
 
-// Fold returns the comparison key of a name that ignores letter case: NFKC, then full case folding. Services call it and
-// carry the key in the command, because Unicode tables differ between toolchains; the ledger never does.
+// Fold returns the case-insensitive comparison key of a name, using NFKC normalization and full case folding. The
+// ledger never calls it, because Unicode tables differ between toolchains. Instead, services call it and include the
+// key in the command.
 func Fold(s string) string {
 	if IsASCII(s) {
 		return strings.ToLower(s)
 	}
-	// cases.Fold swaps the two cases of Cherokee; the lower-casing makes them one and leaves every other folded text alone.
+	// cases.Fold swaps upper and lower case in Cherokee. Converting to lower case unifies them and does not affect
+	// other folded text.
 	return strings.ToLower(cases.Fold().String(norm.NFKC.String(s)))
 }
 
-// IsASCII tells that a text has no characters beyond ASCII.
+// IsASCII reports whether s contains only ASCII characters.
 func IsASCII(s string) bool {
 	for i := range len(s) {
 		if s[i] >= 0x80 {

@@ -7,16 +7,16 @@ import (
 	"domicile/internal/seal"
 )
 
-// WebhookID names an address that events are sent to.
+// WebhookID identifies a webhook.
 type WebhookID string
 
-// Webhook is an address that events are sent to, each once at least and in their order.
+// Webhook is a URL that events are delivered to, in order and at least once.
 type Webhook struct {
 	ID           WebhookID
-	Organization OrganizationID // whose events; "": those of the whole region
+	Organization OrganizationID // organization whose events are sent; empty for the whole region
 	WebhookFields
-	Secret   seal.Sealed // place: organization, row = id, field = "webhook_secret"
-	Previous seal.Sealed // signs too until the rotation is finished; the same place
+	Secret   seal.Sealed // sealed for the organization, the webhook ID and the field "webhook_secret"
+	Previous seal.Sealed // also signs events during a rotation; sealed like Secret
 	Actor    string
 	Created  Time
 	Modified Time
@@ -24,43 +24,43 @@ type Webhook struct {
 	WebhookProgress
 }
 
-// WebhookFields is what is chosen about a webhook. They are those of api.WebhookFields, in the same order.
+// WebhookFields holds the configurable fields of a webhook. They must match api.WebhookFields, in the same order.
 type WebhookFields struct {
 	Name       string
 	URL        string
-	Types      []string // of events, or how they begin ("user."); none: all
+	Types      []string // event types or prefixes such as "user."; empty means all except log events
 	Paused     bool
-	Attributes []string // of people, which it gets
+	Attributes []string // user attributes that the webhook receives
 }
 
-// WebhookProgress is how far a webhook has come. It changes without a new version.
+// WebhookProgress holds the delivery state of a webhook. Changing it does not change the webhook's version.
 type WebhookProgress struct {
-	Cursor     EventPosition // of the last event that was taken, or given up
-	Failing    Time          // since when the next one is refused; 0: it is not
-	Notified   bool          // the people who can fix it were told
-	Deliveries []Delivery    // the last ones, oldest first
-	Gone       Time          // since when the webhook is paused because its receiver said that it is gone; 0: it did not
-	Resume     Time          // nothing is sent before: the receiver asked for that
+	Cursor     EventPosition // position of the last event that was delivered or abandoned
+	Failing    Time          // when delivery of the next event started failing; 0 if it is not failing
+	Notified   bool          // a notification about the failure was sent
+	Deliveries []Delivery    // most recent attempts, oldest first
+	Gone       Time          // when the webhook was paused because of a 410 Gone response; 0 if it was not
+	Resume     Time          // earliest time of the next attempt, as requested by the receiver
 }
 
-// Delivery is one try to hand over an event.
+// Delivery is one attempt to deliver an event.
 type Delivery struct {
 	Event   EventPosition
 	Type    string
 	At      Time
-	Status  int    // of the answer; 0: there was none
-	Took    int    // milliseconds
-	Problem string // why there was no answer
+	Status  int    // HTTP status; 0 if there was no response
+	Took    int    // duration in milliseconds
+	Problem string // why there was no response
 }
 
 const (
-	// MaxWebhooks bounds those of an organization, and those of the region itself.
+	// MaxWebhooks is the maximum number of webhooks per organization, and for the region itself.
 	MaxWebhooks = 20
-	// MaxDeliveries bounds what is kept of a webhook's tries.
+	// MaxDeliveries is the number of delivery attempts that are kept per webhook.
 	MaxDeliveries = 50
-	// WebhookRetryPeriod is how long one event is tried.
+	// WebhookRetryPeriod is how long the delivery of one event is retried.
 	WebhookRetryPeriod Time = 2 * day
-	// WebhookAlertDelay is how long an event is refused until people are told.
+	// WebhookAlertDelay is how long the delivery of an event must fail before a notification is sent.
 	WebhookAlertDelay Time = 15 * 60 * 1_000_000
 
 	maxWebhookURL   = 2000
@@ -68,18 +68,19 @@ const (
 	maxProblem      = 200
 )
 
-// logTypes begin the types of events that are rows of an organization's logs. A webhook gets them only if it names them.
+// logTypes lists the type prefixes of events that are rows of an organization's logs. A webhook receives them only if
+// it lists them explicitly.
 var logTypes = []string{"audit.", "sign-in."}
 
-// isLogType reports whether a type, or the beginning of one, is that of a log.
+// isLogType reports whether an event type or type prefix belongs to a log.
 func isLogType(eventType string) bool {
 	return slices.ContainsFunc(logTypes, func(log string) bool { return strings.HasPrefix(eventType, log) })
 }
 
-// WantsLogs reports whether the webhook is for the logs, too.
+// WantsLogs reports whether the webhook subscribes to any log events.
 func (w *Webhook) WantsLogs() bool { return slices.ContainsFunc(w.Types, isLogType) }
 
-// Wants reports whether the webhook is for events of a type.
+// Wants reports whether the webhook subscribes to events of the given type.
 func (w *Webhook) Wants(eventType string) bool {
 	if len(w.Types) == 0 {
 		return !isLogType(eventType)
@@ -89,7 +90,7 @@ func (w *Webhook) Wants(eventType string) bool {
 	})
 }
 
-// Validate checks what was chosen.
+// Validate validates the webhook's configurable fields.
 func (w *Webhook) Validate() error {
 	switch {
 	case w.Name == "" || len(w.Name) > maxNameLength:
@@ -107,12 +108,12 @@ func (w *Webhook) Validate() error {
 	return nil
 }
 
-// IsGone reports whether a receiver said with an answer that it wants no more events.
+// IsGone reports whether the receiver responded with 410 Gone, which means that it wants no more events.
 func (d *Delivery) IsGone() bool { return d.Status == statusGone }
 
 const statusGone = 410
 
-// WithAttempts returns the progress once something was tried.
+// WithAttempts returns a copy of p with a new cursor and failure time, and with the attempts added to Deliveries.
 func (p WebhookProgress) WithAttempts(cursor EventPosition, failing Time, attempts []Delivery) WebhookProgress {
 	if failing == 0 {
 		p.Notified = false

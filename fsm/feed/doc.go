@@ -1,3 +1,3 @@
-// Package feed turns what a command touched into events of the change feed: it compares what was with what is. It never decides what a
-// command does.
+// Package feed generates the events of the change feed by comparing the records that a command touched before and after
+// the command. It never influences what a command does.
 package feed

@@ -8,7 +8,7 @@ import (
 	"domicile/fsm/state"
 )
 
-// Cause says why events are: the command that changed something.
+// Cause identifies the command that caused a set of events.
 type Cause struct {
 	Seq     uint64
 	At      directory.Time
@@ -16,22 +16,22 @@ type Cause struct {
 	Request string
 }
 
-// AccessReduction is what somebody who is active all along has no more.
+// AccessReduction describes the access that a user lost while remaining active.
 type AccessReduction struct {
 	Organization *state.Organization
 	User         *directory.User
-	Role         directory.RoleID // of the ranked ones, and empty where there is as high a one
+	Role         directory.RoleID // the previous ranked role; empty unless it was lowered
 	Roles        []directory.RoleID
-	Teams        []LostTeam // left, or with a lower role
+	Teams        []LostTeam // teams that the user left or now has a lower role in
 }
 
-// LostTeam is a team that somebody was in, and the role there.
+// LostTeam is a team that a user was in, with the user's previous role.
 type LostTeam struct {
 	state.TeamRole
 	state.TeamInfo
 }
 
-// Emit writes the events of all that was touched since it was called last. It returns who may do less than before.
+// Emit writes the events for all changes since the previous call. It returns the active users whose access was reduced.
 func Emit(s *state.State, cause Cause) (reductions []AccessReduction) {
 	ordinal := uint32(0)
 	for _, o := range s.ChangedOrganizations() {
@@ -54,18 +54,20 @@ func Emit(s *state.State, cause Cause) (reductions []AccessReduction) {
 	return reductions
 }
 
-// EmitExpired writes the events of what was swept because its time was over. They have a seq of their own, as if a command had done it.
+// EmitExpired writes the events for records that were removed because they expired. The events get their own seq, as if
+// a command had caused them.
 func EmitExpired(s *state.State) {
 	if len(s.ChangedOrganizations()) > 0 {
 		Emit(s, Cause{Seq: s.NextSeq(), At: s.At(), Actor: "region"})
 	}
 }
 
-// maxArrivalSize is the size of the largest arrival that events tell of, in users, groups and memberships.
+// maxArrivalSize is the size of the largest arriving organization that gets individual events, as the sum of its users,
+// groups and memberships.
 const maxArrivalSize = 10_000
 
-// EmitArrival writes the events of an organization that came whole. Of a large one they would not fit the feed, which has a gap then: its
-// readers take a new snapshot.
+// EmitArrival writes the events for an organization that was loaded from an archive. The events of a large organization
+// would not fit in the feed, so it marks a gap instead, which makes readers fetch a new snapshot.
 func EmitArrival(s *state.State, o *state.Organization, cause Cause) {
 	e := emitter{organization: o}
 	if o.Size() <= maxArrivalSize {
@@ -76,13 +78,13 @@ func EmitArrival(s *state.State, o *state.Organization, cause Cause) {
 		e.ordinal++
 		e.emitOrganization(nil)
 	}
-	for _, row := range e.rows { // only now, or people who are older than the cause would be told as restored
+	for _, row := range e.rows { // set the cause last, or users created before it would be reported as restored
 		row.Seq, row.At, row.Actor = cause.Seq, cause.At, cause.Actor
 	}
 	s.AddEvents(o, e.rows)
 }
 
-// Snapshot returns what would be told if everything in an organization were new, as of a time.
+// Snapshot returns the events that would be emitted if everything in the organization were created at the given time.
 func Snapshot(o *state.Organization, at directory.Time) []*directory.EventRow {
 	e := emitter{organization: o, changes: changesFromEmpty(o)}
 	e.emitAll()
@@ -92,7 +94,7 @@ func Snapshot(o *state.Organization, at directory.Time) []*directory.EventRow {
 	return e.rows
 }
 
-// changesFromEmpty returns changes by which nothing was there before.
+// changesFromEmpty returns the changes that lead from an empty state to the organization's current state.
 func changesFromEmpty(o *state.Organization) *state.Changes {
 	all := &state.Changes{
 		RecordChanged: true, People: make(map[directory.Number]*state.Person), Groups: make(map[directory.Number]*directory.Group),
@@ -120,8 +122,9 @@ func changesFromEmpty(o *state.Organization) *state.Changes {
 	return all
 }
 
-// emitter turns the changes of one organization into events: first what comes, then who is where, then what goes. So somebody who applies
-// them in their order never meets a member of a group or team that is not there.
+// emitter turns the changes of one organization into events. It emits creations and updates first, then memberships,
+// and deletions last. A consumer that applies the events in order therefore never sees a member of a group or team that
+// does not exist.
 type emitter struct {
 	organization *state.Organization
 	changes      *state.Changes
@@ -186,7 +189,8 @@ func (e *emitter) emitAll() {
 	}
 }
 
-// sortedKeys returns the keys in order. Most commands touch one thing or none.
+// sortedKeys returns the keys of m in ascending order. It does not allocate for an empty map, because most commands
+// touch at most one record.
 func sortedKeys[K cmp.Ordered, V any](m map[K]V) []K {
 	if len(m) == 0 {
 		return nil
@@ -208,7 +212,8 @@ func (e *emitter) emitOrganization(before *directory.Organization) {
 	e.add(row)
 }
 
-// emitConnections tells how people can sign in: through which issuers.
+// emitConnections emits events for connections that were created, deleted, enabled, disabled or changed to another
+// issuer.
 func (e *emitter) emitConnections() {
 	for _, id := range sortedKeys(e.changes.Connections) {
 		before := e.changes.Connections[id]
@@ -233,7 +238,8 @@ func (e *emitter) userRow(kind directory.EventKind, person *state.Person) *direc
 	return &directory.EventRow{Kind: kind, Number: person.User.Number, ID: person.User.ID, User: person.User, Phone: person.Phone, Reference: e.userReference(person.User.ID)}
 }
 
-// userReference is never the reference id that somebody has passed on: an application would end the successor's access by it.
+// userReference returns the user's reference ID. It never returns an ID that was reassigned to another user, because an
+// application would then revoke that user's access.
 func (e *emitter) userReference(id directory.ResourceID) string {
 	return cmp.Or(e.organization.ReferenceID(directory.ReferenceUser, string(id)), e.changes.ErasedReferences[id])
 }
@@ -263,7 +269,8 @@ func (e *emitter) emitUser(before, after *state.Person) {
 	e.add(e.userRow(kind, after))
 }
 
-// phonePolicyUnchanged reports whether the same telephone numbers count as before.
+// phonePolicyUnchanged reports whether the organization's phone policy, which determines the effective phone numbers,
+// is the same as before.
 func (e *emitter) phonePolicyUnchanged() bool {
 	return e.changes.Record == nil || e.changes.Record.Phone == e.organization.Record().Phone
 }
@@ -291,9 +298,9 @@ func (e *emitter) emitTeam(id directory.TeamID, before state.TeamInfo) {
 	e.add(row)
 }
 
-// emitGroupMembers tells who came into which group and who left, by group.
+// emitGroupMembers emits events for the members that were added to or removed from each group.
 func (e *emitter) emitGroupMembers() {
-	if joined := e.changes.Joined; len(joined.Members) > 0 && len(e.changes.Members) == 0 { // they may be many, and are in order
+	if joined := e.changes.Joined; len(joined.Members) > 0 && len(e.changes.Members) == 0 { // fast path: the list can be long and is already sorted
 		row := e.membersRow(directory.GroupMemberAdded, joined.Group)
 		row.People = slices.Clone(joined.Members)
 		e.add(row)
@@ -306,7 +313,7 @@ func (e *emitter) emitGroupMembers() {
 			added = append(added, member)
 		}
 	}
-	for member, wasMember := range e.changes.Members { // any order: emitMemberRows sorts
+	for member, wasMember := range e.changes.Members { // any order: emitMemberRows sorts the members
 		switch isMember := e.organization.IsMember(member.Group, member.Member); {
 		case isMember && !wasMember:
 			added = append(added, member)
@@ -337,7 +344,7 @@ func (e *emitter) emitMemberRows(kind directory.EventKind, members []state.Membe
 	}
 }
 
-// membersRow is about members of a group, which may be gone.
+// membersRow returns a membership event row for the group, which may have been deleted.
 func (e *emitter) membersRow(kind directory.EventKind, n directory.Number) *directory.EventRow {
 	group, ok := e.organization.GroupByNumber(n)
 	if !ok {
@@ -346,22 +353,22 @@ func (e *emitter) membersRow(kind directory.EventKind, n directory.Number) *dire
 	return &directory.EventRow{Kind: kind, ID: group.ID, Name: group.DisplayName}
 }
 
-// accessChange is what happened to somebody's access.
+// accessChange is a change of a user's roles or team memberships.
 type accessChange struct {
 	kind   directory.EventKind
 	team   directory.TeamID
 	role   directory.RoleID
 	roles  []directory.RoleID
 	person directory.Number
-	joined []directory.Number // those whom it happened to by joining a group, in place of one person
+	joined []directory.Number // users who got the change by joining a group; used instead of person
 }
 
-// compare orders changes so that those that are alike stand together.
+// compare orders changes so that identical changes for different users are adjacent.
 func (a accessChange) compare(b accessChange) int {
 	return cmp.Or(cmp.Compare(a.kind, b.kind), cmp.Compare(a.team, b.team), cmp.Compare(a.role, b.role), slices.Compare(a.roles, b.roles))
 }
 
-// emitAccess tells what the people who were touched may do now, those with the same change together.
+// emitAccess emits role and team membership events for the affected users. Users with the same change share one row.
 func (e *emitter) emitAccess(numbers []directory.Number, after []*state.Person) {
 	var changes []accessChange
 	for i, n := range numbers {
@@ -393,7 +400,7 @@ func (e *emitter) emitAccess(numbers []directory.Number, after []*state.Person) 
 		for i := range runLen {
 			size += max(0, len(changes[i].joined)-1)
 		}
-		row.People = make([]directory.Number, 0, size) // events are kept for long
+		row.People = make([]directory.Number, 0, size) // allocate the exact size, because events are retained for a long time
 		for i := range runLen {
 			if changes[i].joined != nil {
 				row.People = append(row.People, changes[i].joined...)
@@ -407,7 +414,7 @@ func (e *emitter) emitAccess(numbers []directory.Number, after []*state.Person) 
 	}
 }
 
-// recordReduction notes what somebody has no more.
+// recordReduction records any access that an active user has lost.
 func (e *emitter) recordReduction(before, after *state.Person) {
 	if before.User == nil || after.User == nil || !before.User.Active || !after.User.Active {
 		return
@@ -431,7 +438,7 @@ func (e *emitter) recordReduction(before, after *state.Person) {
 	}
 }
 
-// teamInfo is a team as it is called now, or was if it is gone.
+// teamInfo returns the team's current details, or its previous details if it was deleted.
 func (e *emitter) teamInfo(id directory.TeamID) state.TeamInfo {
 	if now := e.organization.CurrentTeam(id); now.Exists {
 		return now
@@ -439,7 +446,7 @@ func (e *emitter) teamInfo(id directory.TeamID) state.TeamInfo {
 	return e.changes.Teams[id]
 }
 
-// compareTeams tells what is different in two lists, which are sorted.
+// compareTeams calls emit for each difference between two lists that are sorted by team.
 func compareTeams(before, after []state.TeamRole, emit func(directory.EventKind, state.TeamRole)) {
 	for len(before) > 0 || len(after) > 0 {
 		switch {

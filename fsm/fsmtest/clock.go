@@ -5,14 +5,15 @@ import (
 	"time"
 )
 
-// Clock is a time that a test moves. The zero value goes with the real time. It is safe for all.
+// Clock is a clock that a test can advance or stop. The zero value follows the real time. It is safe for concurrent
+// use.
 type Clock struct {
 	mu        sync.Mutex
-	stoppedAt time.Time // where it stands; zero: it goes
+	stoppedAt time.Time // zero while the clock is running
 	offset    time.Duration
 }
 
-// Now returns the time.
+// Now returns the clock's current time.
 func (c *Clock) Now() time.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -22,14 +23,15 @@ func (c *Clock) Now() time.Time {
 	return c.stoppedAt.Add(c.offset)
 }
 
-// Advance moves the time.
+// Advance moves the clock forward by d.
 func (c *Clock) Advance(d time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.offset += d
 }
 
-// Stop sets the time; from now on it stands still but for Advance. The zero time lets it go with the real time again.
+// Stop stops the clock at the given time, after which only Advance moves it. Passing the zero time makes the clock
+// follow the real time again.
 func (c *Clock) Stop(at time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -1,4 +1,5 @@
-// Package fsmtest gives tests of the services a real ledger without raft: what is proposed to it is encoded, applied in order and
-// visible at once, by a clock that the test moves.
-// It never replicates, forwards or persists anything: for that, tests use clustertest.
+// Package fsmtest provides a real ledger without Raft for testing services. Proposed commands are encoded, applied in
+// order and visible immediately. The test controls the clock.
+//
+// The package does not replicate, forward or persist anything. Tests that need those use clustertest.
 package fsmtest

@@ -17,24 +17,24 @@ import (
 )
 
 const (
-	// RetryAfter is what a ledger that cannot answer asks of its callers.
+	// RetryAfter is the retry delay in the errors of an unavailable ledger.
 	RetryAfter = 3 * time.Second
-	// lifetime is from a command's stamp to its deadline.
+	// lifetime is the time from a command's timestamp to its deadline.
 	lifetime = 10 * time.Second
 )
 
-// Causes of KindUnavailable; no service shows them.
+// Underlying causes of KindUnavailable errors. Services never expose them to callers.
 var (
 	errUnavailable = errors.New("the test cut the ledger off")
 	errLevel       = errors.New("the test wrote what the ledger's level does not know")
 )
 
-// Ledger is a region of one node without a log. It is a command.Proposer and a state.Viewer for any number of goroutines;
-// hooks may propose in their turn.
+// Ledger is a single-node region without a Raft log. It implements command.Proposer and state.Viewer, and is safe for
+// concurrent use. Hooks can propose commands themselves.
 type Ledger struct {
-	// Clock is the leader's; services share it by its Now.
+	// Clock is the leader's clock. Services share it through its Now method.
 	Clock
-	// FSM is the memory itself: what is applied, whether or not the ledger is cut off.
+	// FSM is the underlying state machine. It stays readable while the ledger is unavailable.
 	FSM *fsm.FSM
 
 	t        testing.TB
@@ -45,46 +45,48 @@ type Ledger struct {
 	faults faults // guarded by mu
 }
 
-// faults are what a test does to a ledger's callers.
+// faults holds the failures that a test injects.
 type faults struct {
 	unavailable   bool
 	before, after func(command.Command) error
 }
 
-// New makes an empty ledger of a level; the test fails if it halts.
+// New returns an empty ledger at the given level. The test fails if the ledger halts.
 func New(t testing.TB, identity state.Identity, level uint64) *Ledger {
 	t.Helper()
 	l := &Ledger{t: t, identity: identity, FSM: fsm.New(identity, func(err error) { t.Errorf("the ledger halted: %v", err) })}
-	l.Stop(time.Unix(0, 0)) // the ledger's time never goes back, and the test may set any
+	l.Stop(time.Unix(0, 0)) // ledger time never decreases, so start at zero to let the test set any time
 	l.MustApply("", &command.RaiseLevel{Level: level})
 	l.Stop(time.Time{})
 	return l
 }
 
-// SetUnavailable has every view and proposal fail with KindUnavailable, as on a node without a leader in reach, or ends that.
+// SetUnavailable controls whether all views and proposals fail with KindUnavailable, as they do on a node that cannot
+// reach a leader.
 func (l *Ledger) SetUnavailable(unavailable bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.faults.unavailable = unavailable
 }
 
-// BeforeApply has f asked before each proposal; its error is given instead of applying. nil ends it.
+// BeforeApply sets a hook that runs before each proposal. If f returns an error, the command is not applied and Propose
+// returns that error. A nil f removes the hook.
 func (l *Ledger) BeforeApply(f func(command.Command) error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.faults.before = f
 }
 
-// AfterApply has f asked after each proposal was applied, refused or not; its error is given instead of the result, which is lost.
-// nil ends it.
+// AfterApply sets a hook that runs after each proposal is applied or rejected. If f returns an error, Propose returns
+// it instead of the result, which simulates a lost response. A nil f removes the hook.
 func (l *Ledger) AfterApply(f func(command.Command) error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.faults.after = f
 }
 
-// Propose implements command.Proposer. It stamps the deadline, and the request id where it is zero, and applies the bytes that
-// a log would hold.
+// Propose implements command.Proposer. It sets the deadline and any missing request ID, and applies the command in its
+// encoded form, as it would appear in the log.
 func (l *Ledger) Propose(_ context.Context, c command.Command) (command.Result, error) {
 	l.mu.Lock()
 	faults := l.faults
@@ -106,7 +108,8 @@ func (l *Ledger) Propose(_ context.Context, c command.Command) (command.Result, 
 	return result, err
 }
 
-// MustApply writes as the operator, behind everybody's back: it meets neither a cut nor hooks. A refusal ends the test.
+// MustApply applies a command as the operator, bypassing SetUnavailable and the hooks. It ends the test if the command
+// is rejected.
 func (l *Ledger) MustApply(org directory.OrganizationID, p command.Payload) command.Result {
 	l.t.Helper()
 	result, err := l.apply(command.Command{Organization: org, Actor: "operator", Payload: p})
@@ -139,7 +142,8 @@ func (l *Ledger) apply(c command.Command) (command.Result, error) {
 	return applied.Results[0], applied.Results[0].Err()
 }
 
-// View implements state.Viewer. All that was applied is confirmed; a seq that was not yet is waited for.
+// View implements state.Viewer. Every applied command counts as confirmed. If f requires a seq that has not been
+// applied yet, View waits for it.
 func (l *Ledger) View(ctx context.Context, f state.Freshness) (*state.View, error) {
 	l.mu.Lock()
 	cut := l.faults.unavailable

@@ -24,7 +24,7 @@ func newLedger(t testing.TB, level uint64) *Ledger {
 	return New(t, state.Identity{Region: "eu", Cluster: "cluster-1"}, level)
 }
 
-// acmeExists reports whether acme is in a view, of every freshness.
+// acmeExists reports whether the organization acme exists. It also checks that a view of each freshness can be read.
 func acmeExists(t *testing.T, l *Ledger, seq uint64) bool {
 	t.Helper()
 	found := false
@@ -61,7 +61,7 @@ func TestLedger_appliesCommandsAtClockTime(t *testing.T) {
 	}
 }
 
-// What is cut off neither answers nor writes, but for what the test writes itself.
+// An unavailable ledger rejects reads and writes, but MustApply still works.
 func TestLedger_SetUnavailable(t *testing.T) {
 	l := newLedger(t, command.MaxLevel)
 	l.SetUnavailable(true)
@@ -79,7 +79,7 @@ func TestLedger_SetUnavailable(t *testing.T) {
 	}
 }
 
-// Hooks stop a command or lose its answer; the same request id is applied once.
+// Hooks can block a command or drop its response. A retry with the same request ID is applied only once.
 func TestLedger_hooksInjectErrors(t *testing.T) {
 	l := newLedger(t, command.MaxLevel)
 	c := command.Command{Organization: acme, RequestID: command.RequestID{1}, Payload: newCreateOrganization("acme")}
@@ -100,7 +100,7 @@ func TestLedger_hooksInjectErrors(t *testing.T) {
 	}
 }
 
-// A ledger of an older level takes nothing that its older members could not apply.
+// A ledger at an older level must reject commands that older nodes could not apply.
 func TestLedger_rejectsCommandsAboveItsLevel(t *testing.T) {
 	l := newLedger(t, 1)
 	request := command.Command{Organization: acme, Payload: &command.PutConnectionRequest{}}

@@ -5,7 +5,7 @@ import (
 	"domicile/fsm/wire"
 )
 
-// AccessSettings carries what an organization chose about teams and roles. Actor, time and version are not chosen, and not in it.
+// AccessSettings reads or writes an organization's settings for teams and roles, without Actor, Modified and Version.
 func AccessSettings(f wire.Fields, s *directory.AccessSettings) {
 	wire.Uint(f, &s.Mode)
 	f.Bool(&s.Waiting)
@@ -36,7 +36,7 @@ func accessRules(f wire.Fields, r *directory.AccessRules) {
 	})
 }
 
-// AccessVersion carries a directory.AccessSettings.
+// AccessVersion reads or writes a complete directory.AccessSettings, including Actor, Modified and Version.
 func AccessVersion(f wire.Fields, s *directory.AccessSettings) {
 	AccessSettings(f, s)
 	wire.Text(f, &s.Actor)

@@ -5,14 +5,15 @@ import (
 	"domicile/fsm/wire"
 )
 
-// Brand is the format of an organization's brand.
+// Brand reads or writes an organization's brand.
 func Brand(f wire.Fields, b *directory.Brand) {
 	wire.Int(f, &b.Modified)
 	wire.Uint(f, &b.Version)
 	BrandFields(f, &b.BrandFields)
 }
 
-// BrandFields is that of what is chosen about it. It ends the record and the command, so that it can grow.
+// BrandFields reads or writes the configurable fields of a brand. They come last in both the record and the command, so
+// that new fields can be appended.
 func BrandFields(f wire.Fields, b *directory.BrandFields) {
 	wire.Text(f, &b.Name)
 	wire.Text(f, &b.Color)

@@ -32,7 +32,7 @@ func Connection(f wire.Fields, c *directory.Connection) {
 	})
 }
 
-// ConnectionSettings carries what is chosen about a connection, but for the choices that the first release had.
+// ConnectionSettings reads or writes the connection settings that were added at level 2.
 func ConnectionSettings(f wire.Fields, s *directory.ConnectionSettings) {
 	wire.Text(f, &s.ResponseMode)
 	wire.Text(f, &s.Prompt)
@@ -86,7 +86,7 @@ func Domain(f wire.Fields, domain *directory.Domain) {
 	wire.Int(f, &domain.Verified)
 	wire.Int(f, &domain.Checked)
 	wire.Int(f, &domain.Missing)
-	wire.Uint(f, &domain.Misses) //nolint:gosec // never negative
+	wire.Uint(f, &domain.Misses) // never negative
 	wire.Uint(f, &domain.Version)
 }
 

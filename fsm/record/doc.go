@@ -1,3 +1,4 @@
-// Package record has the formats of records in snapshots, one function for each that carries its fields either way, and those that commands
-// share with them. They may only be appended to, each time at a level that is not released yet.
+// Package record defines the binary formats of records in snapshots, and the parts of them that commands share. Each
+// format is one function that both reads and writes the record's fields. Fields can only be appended to a format, and
+// only at a level that has not been released yet.
 package record

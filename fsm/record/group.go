@@ -20,7 +20,7 @@ func FormerGroup(f wire.Fields, g *directory.FormerGroup) {
 	f.Bool(&g.InUse)
 }
 
-// StagedChange carries a directory.StagedChange.
+// StagedChange reads or writes a directory.StagedChange.
 func StagedChange(f wire.Fields, c *directory.StagedChange) {
 	f.Fixed(c.ID[:])
 	wire.Text(f, &c.Organization)

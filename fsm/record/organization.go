@@ -5,7 +5,8 @@ import (
 	"domicile/fsm/wire"
 )
 
-// LaterOrganizationFields carries what is chosen about an organization since the eighth level: commands and snapshots end with it.
+// LaterOrganizationFields reads or writes the organization fields that were added at level 8 or later. They come last
+// in both commands and snapshots.
 func LaterOrganizationFields(f wire.Fields, o *directory.OrganizationFields) {
 	f.Later(wire.EighthLevel, func(f wire.Fields) {
 		wire.Text(f, &o.ReferenceID)

@@ -42,7 +42,7 @@ func Key(f wire.Fields, k *directory.Key) {
 	wire.Text(f, &k.LastIP)
 }
 
-// KeyFields carries what is chosen about a key.
+// KeyFields reads or writes the fields that are set when a key is created.
 func KeyFields(f wire.Fields, k *directory.KeyFields) {
 	f.Nested(func(f wire.Fields) {
 		wire.Text(f, &k.Name)

@@ -16,7 +16,8 @@ func User(f wire.Fields, u *directory.User) {
 	f.Later(wire.TenthLevel, func(f wire.Fields) { f.Bool(&u.EmailUnverified) })
 }
 
-// inlineUser carries the fields of the first release. Other fields follow them in an EventRow, so nothing can be appended here.
+// inlineUser reads or writes the user fields of the first release. In an EventRow, other fields follow them, so nothing
+// can be appended here.
 func inlineUser(f wire.Fields, u *directory.User) {
 	wire.Text(f, &u.ID)
 	wire.Uint(f, &u.Number)
@@ -41,7 +42,7 @@ func inlineUser(f wire.Fields, u *directory.User) {
 	}
 }
 
-// DeletedUser carries a directory.DeletedUser.
+// DeletedUser reads or writes a directory.DeletedUser.
 func DeletedUser(f wire.Fields, deleted *directory.DeletedUser) {
 	wire.Text(f, &deleted.Organization)
 	wire.Uints(f, &deleted.Groups)

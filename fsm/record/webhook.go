@@ -25,7 +25,7 @@ func Webhook(f wire.Fields, w *directory.Webhook) {
 	})
 }
 
-// WebhookFields carries what is chosen about a webhook.
+// WebhookFields reads or writes the configurable fields of a webhook.
 func WebhookFields(f wire.Fields, w *directory.WebhookFields) {
 	f.Nested(func(f wire.Fields) {
 		wire.Text(f, &w.Name)

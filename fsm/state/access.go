@@ -10,7 +10,7 @@ import (
 	"domicile/fsm/wire"
 )
 
-// teams are those that are kept.
+// teams holds the stored teams. A team that is derived from a group is not stored unless it has manually added members.
 var (
 	teams = declareTable(table[*directory.Team]{
 		frame: frameTeam, fields: record.Team,
@@ -25,11 +25,11 @@ var (
 	}}
 )
 
-// access is what an organization decided about groups.
+// access holds the group mappings of an organization.
 type access struct {
-	rules   *directory.Rules            // of the newest settings; never nil
-	history []*directory.AccessSettings // that may be put back, oldest first
-	groups  tree.Of[teamRow]            // those of identity providers, by the team that each would make
+	rules   *directory.Rules            // built from the current settings; never nil
+	history []*directory.AccessSettings // earlier settings that can be restored, oldest first
+	groups  tree.Of[teamRow]            // groups from identity providers, by the ID of their automatic team
 }
 
 type teamRow struct {
@@ -45,41 +45,43 @@ func newAccess(level uint64) access {
 	return access{rules: rules, groups: tree.New(func(a, b teamRow) bool { return a.team < b.team })}
 }
 
-// Rules returns the organization's access settings, ready for directory.Derive.
+// Rules returns the organization's access settings in the form that directory.Derive needs.
 func (o *Organization) Rules() *directory.Rules { return o.access.rules }
 
-// AccessHistory returns the settings that may be put back, oldest first.
+// AccessHistory returns the earlier access settings that can be restored, oldest first.
 func (o *Organization) AccessHistory() []*directory.AccessSettings { return o.access.history }
 
-// Access returns what a person may do at now.
+// Access returns the teams and roles that a user has at the given time.
 func (o *Organization) Access(user *directory.User, now directory.Time) directory.Access {
 	return directory.Derive(o.access.rules, o, user, now)
 }
 
-// IsLockedOut reports whether a person cannot sign in because the organization is suspended. Its owners can, to the console.
+// IsLockedOut reports whether a user cannot sign in because the organization is suspended. Owners can still sign in to
+// the console.
 func (o *Organization) IsLockedOut(user *directory.User, now directory.Time) bool {
 	return o.record.Suspended && o.Access(user, now).Role != directory.RoleOwner
 }
 
-// StoredTeam finds a team that was made by hand or has members by hand.
+// StoredTeam returns a team that was created manually or has manually added members.
 func (o *Organization) StoredTeam(id directory.TeamID) (*directory.Team, bool) {
 	return teams.get(o, &directory.Team{ID: id})
 }
 
-// StoredTeamsByName iterates over those with a folded name.
+// StoredTeamsByName iterates over the stored teams with the given case-folded name.
 func (o *Organization) StoredTeamsByName(key string) iter.Seq[*directory.Team] {
 	return tree.While(tree.From(teams.byIndex(o, teamsByName), &directory.Team{NameKey: key}), func(t *directory.Team) bool { return t.NameKey == key })
 }
 
-// StoredTeamsFromName iterates over them by name, from the first whose folded name is not before key.
+// StoredTeamsFromName iterates over the stored teams in name order, starting at the case-folded name key.
 func (o *Organization) StoredTeamsFromName(key string) iter.Seq[*directory.Team] {
 	return tree.From(teams.byIndex(o, teamsByName), &directory.Team{NameKey: key})
 }
 
-// StoredTeamCount counts them.
+// StoredTeamCount returns the number of stored teams.
 func (o *Organization) StoredTeamCount() int { return teams.Count(o) }
 
-// GroupOfTeam finds the group that makes a team, or would in Auto mode; it may be a deleted one that stands.
+// GroupOfTeam returns the group that a team is derived from, or would be derived from in Auto mode. The result may be a
+// deleted group that has restored members.
 func (o *Organization) GroupOfTeam(id directory.TeamID) (*directory.Group, bool) {
 	row, ok := o.access.groups.Get(teamRow{team: id})
 	if !ok {
@@ -88,12 +90,12 @@ func (o *Organization) GroupOfTeam(id directory.TeamID) (*directory.Group, bool)
 	return o.ResolveGroup(row.group)
 }
 
-// GroupByOrigin finds the group that mappings call by this id.
+// GroupByOrigin returns the group that group mappings refer to by the given ID.
 func (o *Organization) GroupByOrigin(origin directory.ResourceID) (*directory.Group, bool) {
 	return o.GroupOfTeam(directory.AutomaticTeam(o.record.ID, origin))
 }
 
-// PutAccess puts settings in force and keeps those before them.
+// PutAccess activates new access settings and adds the previous settings to the history.
 func (o *Organization) PutAccess(settings *directory.AccessSettings) {
 	o.touchAllUsersAndTeams()
 	history := o.access.history[max(0, len(o.access.history)+1-directory.MaxAccessVersions):]
@@ -101,24 +103,25 @@ func (o *Organization) PutAccess(settings *directory.AccessSettings) {
 	o.access.rules = directory.NewRules(settings)
 }
 
-// ResetAccess is PutAccess without earlier versions.
+// ResetAccess is like PutAccess but also clears the history.
 func (o *Organization) ResetAccess(settings *directory.AccessSettings) {
 	o.PutAccess(settings)
 	o.access.history = nil
 }
 
-// UpgradeAccess ends what WithConverted is for.
+// UpgradeAccess switches the organization to the behavior of level 4, in which groups no longer apply to users who are
+// no longer managed by the identity provider. See directory.Rules.WithConverted.
 func (o *Organization) UpgradeAccess() {
 	o.access.rules = directory.NewRules(o.access.rules.Settings())
 }
 
-// PutTeam adds or replaces a team that is kept.
+// PutTeam adds or replaces a stored team.
 func (o *Organization) PutTeam(team *directory.Team) {
 	o.touchTeam(team.ID)
 	teams.Put(o, team)
 }
 
-// DeleteTeam removes a team that is kept, and what people were given in it.
+// DeleteTeam removes a stored team and all grants in it.
 func (s *State) DeleteTeam(o *Organization, team *directory.Team) {
 	for _, grant := range slices.Collect(o.GrantsIn(team.ID)) {
 		s.dropGrant(o, grant)
@@ -131,8 +134,9 @@ func (o *Organization) removeTeam(team *directory.Team) {
 	teams.Delete(o, team)
 }
 
-// ReleaseTeam forgets what is kept of a team that a group makes, unless somebody is in it by hand or groups lead to it in Manual mode.
-// Overrides stay: they are about those whom the group puts there.
+// ReleaseTeam deletes the stored record of a team that is derived from a group, unless the team has manually added
+// members or a mapping of Manual mode refers to it. Overrides are not deleted, because they apply to members who are in
+// the team through the group.
 func (o *Organization) ReleaseTeam(id directory.TeamID) {
 	team, stored := o.StoredTeam(id)
 	group, ok := o.GroupOfTeam(id)
@@ -147,7 +151,7 @@ func (o *Organization) ReleaseTeam(id directory.TeamID) {
 	o.removeTeam(team)
 }
 
-// HasRole reports whether a role is built in, or one of the operator's.
+// HasRole reports whether id is a built-in role or a role that the operator added.
 func (t *tables) HasRole(id directory.RoleID) bool {
 	_, ok := t.Role(id)
 	return ok || id.Rank() > 0

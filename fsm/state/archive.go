@@ -10,21 +10,23 @@ import (
 	"domicile/fsm/wire"
 )
 
-// An archive is a snapshot that has one organization, with its keys and webhooks, and nothing of the region. Sessions and events stay behind.
+// An archive is a snapshot of a single organization, including its API keys and webhooks. It contains no region data,
+// sessions or events.
 
-// Scope says what an archive has besides people, groups, teams and roles.
+// Scope selects what an archive contains in addition to users, groups, teams and roles.
 type Scope uint8
 
-// The scopes.
+// Archive scopes.
 const (
-	WithRecords  Scope = 1 << iota // all that has no scope of its own: connections, webhooks, logs, …
-	WithTokens                     // which name their region
-	WithPasskeys                   // which work at one host
+	WithRecords  Scope = 1 << iota // everything without a separate scope, such as connections, webhooks and logs
+	WithTokens                     // tokens, which are tied to their region
+	WithPasskeys                   // passkeys, which are tied to one host name
 
 	FullScope = WithRecords | WithTokens | WithPasskeys
 )
 
-// frameScopes lists the frames that are not WithRecords. So a new table moves with its organization, and is in no copy for tests.
+// frameScopes lists the scope of each frame that does not belong to WithRecords. Because WithRecords is the default, a
+// new table is included when its organization moves and is omitted from test copies.
 var frameScopes = map[byte]Scope{
 	frameOrganization: 0, frameUser: 0, frameGroup: 0, frameTeam: 0, frameGrant: 0, frameAccess: 0,
 	frameToken: WithTokens, frameSCIMClient: WithTokens, frameKey: WithTokens,
@@ -39,7 +41,7 @@ func (s Scope) includes(frame byte) bool {
 	return s&required == required
 }
 
-// Archive streams an organization of the view to w.
+// Archive writes an archive of the given organization to w.
 func (v *View) Archive(w io.Writer, o *Organization, scope Scope) error {
 	return v.writeFrames(w, func(f frameWriter) {
 		for _, p := range organizationParts {
@@ -55,16 +57,18 @@ func (v *View) Archive(w io.Writer, o *Organization, scope Scope) error {
 	})
 }
 
-// Arrival is an organization that was read from an archive, and is in no ledger yet.
+// Arrival is an organization that was read from an archive and has not been added to a ledger yet.
 type Arrival struct {
 	*Organization
 	archiveState *State
 }
 
-// maxArchiveSeq keeps an archive from using up the seqs of a ledger; above it they would not fit a number in JSON.
+// maxArchiveSeq prevents an archive from exhausting the seqs of a ledger. Much larger seqs could not be represented
+// exactly as JSON numbers.
 const maxArchiveSeq = 1 << 52
 
-// ReadArchive reads what Archive wrote of an organization, in whichever cluster. The error says what is wrong with it.
+// ReadArchive reads the archive of an organization that Archive wrote, possibly in another cluster. It returns an error
+// if the archive is invalid.
 func ReadArchive(in io.Reader, id directory.OrganizationID, maxLevel uint64) (*Arrival, error) {
 	l := loader{state: New(Identity{}), maxLevel: maxLevel, archive: true}
 	if err := l.load(in); err != nil {
@@ -77,7 +81,8 @@ func ReadArchive(in io.Reader, id directory.OrganizationID, maxLevel uint64) (*A
 	return &Arrival{o, l.state}, nil
 }
 
-// HasConflict reports whether another organization has a token, key, passkey, client or connection of one that arrives.
+// HasConflict reports whether a token, API key, passkey, SCIM client or connection of the arriving organization already
+// belongs to another organization.
 func (s *State) HasConflict(a *Arrival) bool {
 	for t, st := range a.tables {
 		if t.hasConflict(s, st, a.record.ID) {
@@ -87,7 +92,7 @@ func (s *State) HasConflict(a *Arrival) bool {
 	return false
 }
 
-// tables yields each table with the place of its records.
+// tables yields each table together with the store that holds the arrival's records of that table.
 func (a *Arrival) tables(yield func(anyTable, store) bool) {
 	for t := range tablesIn(organizationParts) {
 		if !yield(t, a.Organization) {
@@ -101,8 +106,8 @@ func (a *Arrival) tables(yield func(anyTable, store) bool) {
 	}
 }
 
-// Adopt makes an arrival an organization of the ledger, and returns the seq that the command has from now on: versions and log positions
-// are kept, so the ledger goes on behind them.
+// Adopt adds an arriving organization to the ledger and returns the new seq of the current command. The organization
+// keeps its versions and log positions, so the ledger's seq may have to jump past them.
 func (s *State) Adopt(a *Arrival) (seq uint64) {
 	o, id := a.Organization, a.record.ID
 	s.seq = max(s.seq, a.archiveState.seq+1)
@@ -118,14 +123,14 @@ func (s *State) Adopt(a *Arrival) (seq uint64) {
 	return s.seq
 }
 
-// CheckOrganization is Check for one organization.
+// CheckOrganization is like Check but checks only one organization.
 func (v *View) CheckOrganization(o *Organization) error {
 	c := checker{regionWideCounts: make(map[any]int)}
 	c.checkOrganization(v, o)
 	return c.err
 }
 
-// ofOrganization iterates over the records at a place that belong to an organization.
+// ofOrganization iterates over the records in st that belong to the given organization.
 func (t *table[P]) ofOrganization(st store, id directory.OrganizationID) iter.Seq[P] {
 	_, all := st.(*Organization)
 	return func(yield func(P) bool) {
@@ -144,7 +149,8 @@ func (t *table[P]) archive(f frameWriter, st store, id directory.OrganizationID)
 	t.writeFrames(f, t.ofOrganization(st, id))
 }
 
-// hasConflict reports whether the region finds another organization's record where it would have to find one of these.
+// hasConflict reports whether any record of the organization in st has the same region-wide index key or hash as a
+// record of another organization.
 func (t *table[P]) hasConflict(s *State, st store, id directory.OrganizationID) bool {
 	if !t.hasRegionWideIndex() {
 		return false
@@ -159,7 +165,8 @@ func (t *table[P]) hasConflict(s *State, st store, id directory.OrganizationID) 
 	return false
 }
 
-// adopt lets the region find an organization's records. Whatever else an archive brings stays out.
+// adopt adds an organization's records to the region's tables and region-wide indexes. It ignores any other records in
+// the archive.
 func (t *table[P]) adopt(s *State, from store, id directory.OrganizationID) {
 	to := writableStore(s)
 	if o, isOrganization := from.(*Organization); isOrganization {

@@ -6,7 +6,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-// However many organizations are deleted, the region's log still has who changed its settings.
+// Rows about deleted organizations must not evict other rows, such as settings changes, from the region's audit log.
 func TestAppendRegionAudit_deletionsDoNotEvictOtherRows(t *testing.T) {
 	s := New(testIdentity)
 	settings := &directory.AuditRow{Seq: 1, Event: "settings.changed"}

@@ -5,7 +5,7 @@ import (
 	"domicile/fsm/record"
 )
 
-// Brands has one record of an organization, or none.
+// Brands holds at most one record per organization.
 var Brands = declareTable(table[*directory.Brand]{
 	frame: frameBrand, fields: record.Brand,
 	order:   func(_, _ *directory.Brand) bool { return false },
@@ -14,7 +14,7 @@ var Brands = declareTable(table[*directory.Brand]{
 	nothingToErase: "It has settings of the organization.",
 })
 
-// Brand returns the organization's brand, which is the zero value where it has none.
+// Brand returns the organization's brand, or a zero Brand if it has none.
 func (o *Organization) Brand() *directory.Brand {
 	if brand, ok := Brands.first(o); ok {
 		return brand

@@ -8,68 +8,69 @@ import (
 	"domicile/fsm/wire"
 )
 
-// Changes are what a command touches of an organization, each thing as it was before. The events of the feed follow from comparing that with
-// what is there afterwards, so no rule has to know of events. Where an organization has none, nothing is noted.
+// Changes records the previous state of everything that a command modifies in an organization. Feed events are computed
+// by comparing it with the new state, so commands do not have to emit events themselves. Nothing is recorded for an
+// organization whose Changes is nil.
 type Changes struct {
 	People   map[directory.Number]*Person
-	Groups   map[directory.Number]*directory.Group // nil: there was none
-	Members  map[Member]bool                       // whether it was one
+	Groups   map[directory.Number]*directory.Group // nil if the group did not exist
+	Members  map[Member]bool                       // whether the membership existed
 	Joined   Joined
 	Teams    map[directory.TeamID]TeamInfo
-	Sessions []*directory.Session // that ended
-	// Connections are those that were put or deleted. nil: there was none.
+	Sessions []*directory.Session // sessions that ended
+	// Connections holds the previous value of each connection that was written or deleted, or nil if it did not exist.
 	Connections      map[directory.ConnectionID]*directory.Connection
 	Erased           []*directory.User
-	ErasedReferences map[directory.ResourceID]string // the reference ids that the erased had
-	Republished      []*directory.User               // who are shown otherwise, although their records are the same
+	ErasedReferences map[directory.ResourceID]string // reference IDs of the erased users
+	Republished      []*directory.User               // users whose visible data changed although their records did not
 
-	RecordChanged bool                    // the organization's own record
-	Record        *directory.Organization // nil: there was none
+	RecordChanged bool                    // whether the organization's own record was written
+	Record        *directory.Organization // the previous record; nil if the organization is new
 
 	deriveBuffer directory.Deriver
 }
 
-// Joined are people who came into a group from which nothing follows but a place in its own team. What they may do is not derived for that:
-// there may be many of them.
+// Joined lists users who were added to a group that grants nothing except membership in its own team. There may be many
+// such users, so their access is not derived individually.
 type Joined struct {
 	Group   directory.Number
 	Members []directory.Number // ascending
 }
 
-// Has reports whether a member came into a group so.
+// Has reports whether j records that member was added to group.
 func (j *Joined) Has(group, member directory.Number) bool {
 	_, joined := slices.BinarySearch(j.Members, member)
 	return joined && j.Group == group
 }
 
-// Member is somebody or a group, and a group that may hold it.
+// Member identifies the membership of a user or group in a group. The membership need not exist.
 type Member struct{ Group, Member directory.Number }
 
-// Person is somebody's record and access, as applications see them.
+// Person is a user's record and access as applications see them.
 type Person struct {
-	User      *directory.User  // nil: nobody
-	Phone     *directory.Phone // what they did about their telephone number; nil: nothing
+	User      *directory.User  // nil if the user does not exist
+	Phone     *directory.Phone // phone numbers that the user set or confirmed; nil if none
 	Reference string
 	Role      directory.RoleID
 	Roles     []directory.RoleID
-	Teams     []TeamRole // by team
+	Teams     []TeamRole // sorted by team ID
 }
 
-// TeamRole is a Place in a team.
+// TeamRole is a team and a user's role in it.
 type TeamRole struct {
 	Team directory.TeamID
 	Role directory.RoleID
 }
 
-// TeamInfo is a team, or none.
+// TeamInfo describes a team. It is the zero value if the team does not exist.
 type TeamInfo struct {
 	Name      string
-	Key       string // of the name
+	Key       string // case-folded name
 	Reference string
 	Exists    bool
 }
 
-// reset forgets everything. What a usual command needs is kept for the next one.
+// reset clears c. It keeps the allocated memory for the next command, unless the last command was unusually large.
 func (c *Changes) reset() {
 	const maxReused = 64
 	if len(c.People)+len(c.Members)+len(c.Joined.Members) > maxReused {
@@ -85,7 +86,8 @@ func (c *Changes) reset() {
 	}
 }
 
-// saveOnce notes how something is before it changes for the first time.
+// saveOnce stores the result of before under key, unless the map already has that key. The map therefore keeps the
+// value from before the first change.
 func saveOnce[K comparable, V any](m *map[K]V, key K, before func() V) {
 	if _, known := (*m)[key]; known {
 		return
@@ -100,9 +102,10 @@ func (c *Changes) isEmpty() bool {
 	return len(c.Joined.Members)+len(c.People)+len(c.Groups)+len(c.Members)+len(c.Teams)+len(c.Sessions)+len(c.Erased)+len(c.Republished)+len(c.Connections) == 0 && !c.RecordChanged
 }
 
-var noPerson = new(Person) // never changes
+var noPerson = new(Person) // must not be modified
 
-// CurrentPerson derives what applications see of a person. What has an end counts until it is swept, so that the end is a change.
+// CurrentPerson returns a user's current record and access as applications see them. Expired grants still count until
+// they are swept, so that the sweep produces a change.
 func (c *Changes) CurrentPerson(o *Organization, n directory.Number) *Person {
 	user, ok := o.UserByNumber(n)
 	if !ok {
@@ -121,7 +124,7 @@ func (c *Changes) CurrentPerson(o *Organization, n directory.Number) *Person {
 	return person
 }
 
-// CurrentTeam returns a team as it is called now.
+// CurrentTeam returns the current name and reference ID of a team.
 func (o *Organization) CurrentTeam(id directory.TeamID) TeamInfo {
 	team, stored := o.StoredTeam(id)
 	if group, ok := o.GroupOfTeam(id); ok && o.access.rules.HasAutoTeam(group) {
@@ -133,14 +136,15 @@ func (o *Organization) CurrentTeam(id directory.TeamID) TeamInfo {
 	return TeamInfo{team.Name, team.NameKey, o.ReferenceID(directory.ReferenceTeam, string(id)), true}
 }
 
-// touchPerson is called before a person's record or access may change.
+// touchPerson saves a user's current state for the feed. It must be called before the user's record or access changes.
 func (o *Organization) touchPerson(n directory.Number) {
 	if o.changes != nil {
 		saveOnce(&o.changes.People, n, func() *Person { return o.changes.previousPerson(o, n) })
 	}
 }
 
-// previousPerson derives somebody before anything but their joining a group has changed.
+// previousPerson returns a user's state before the current command. It assumes that the only change so far is that the
+// user may have joined a group.
 func (c *Changes) previousPerson(o *Organization, n directory.Number) *Person {
 	person := c.CurrentPerson(o, n)
 	if group, ok := o.GroupByNumber(c.Joined.Group); ok && c.Joined.Has(group.Number, n) {
@@ -161,14 +165,16 @@ func (o *Organization) touchAllUsersAndTeams() {
 	}
 }
 
-// touchTeam is called before a team appears, is renamed, or goes.
+// touchTeam saves a team's current state for the feed. It must be called before the team is created, renamed or
+// deleted.
 func (o *Organization) touchTeam(id directory.TeamID) {
 	if o.changes != nil && id != "" {
 		saveOnce(&o.changes.Teams, id, func() TeamInfo { return o.CurrentTeam(id) })
 	}
 }
 
-// touchGroup is called before a group is put, which may make it lead elsewhere, or goes.
+// touchGroup saves a group's current state for the feed. It must be called before the group is written or deleted. If a
+// write changes whether the group has an automatic team, it saves the state of the members too.
 func (o *Organization) touchGroup(old, next *directory.Group) {
 	if o.changes == nil {
 		return
@@ -186,7 +192,8 @@ func (o *Organization) touchGroup(old, next *directory.Group) {
 	}
 }
 
-// touchMember is called before somebody comes into a group or leaves it.
+// touchMember saves the current state of a membership for the feed. It must be called before the member is added or
+// removed.
 func (o *Organization) touchMember(group, member directory.Number) {
 	if o.changes != nil {
 		saveOnce(&o.changes.Members, Member{group, member}, func() bool { return o.IsMember(group, member) && !o.changes.Joined.Has(group, member) })
@@ -194,7 +201,8 @@ func (o *Organization) touchMember(group, member directory.Number) {
 	}
 }
 
-// canRecordAsJoined reports whether a member who comes into a group can be one of the Joined.
+// canRecordAsJoined reports whether adding member to group can be recorded in Changes.Joined, which is cheaper than
+// touchMember.
 func (o *Organization) canRecordAsJoined(group, member directory.Number) bool {
 	if o.changes == nil {
 		return true
@@ -209,7 +217,8 @@ func (o *Organization) canRecordAsJoined(group, member directory.Number) bool {
 	return o.grantsOnlyOwnTeam(group)
 }
 
-// grantsOnlyOwnTeam reports whether nothing follows from a group but places in a team that nobody is in for another reason.
+// grantsOnlyOwnTeam reports whether a group grants nothing except membership in its own team, and no user is in that
+// team for any other reason.
 func (o *Organization) grantsOnlyOwnTeam(n directory.Number) bool {
 	group, ok := o.GroupByNumber(n)
 	if !ok || o.losses.restored.Len() > 0 {
@@ -222,7 +231,8 @@ func (o *Organization) grantsOnlyOwnTeam(n directory.Number) bool {
 	return len(granted.Roles) == 0 && (len(granted.Teams) == 0 || o.access.rules.HasAutoTeam(group))
 }
 
-// JoinedTeam returns the place that people have because they Joined, and who has it. Those who were touched otherwise are left out.
+// JoinedTeam returns the team and role that the users in c.Joined gained, and the users who gained them. It omits users
+// who were also changed in another way.
 func (c *Changes) JoinedTeam(o *Organization) (membership TeamRole, users []directory.Number) {
 	group, ok := o.GroupByNumber(c.Joined.Group)
 	if !ok {
@@ -240,7 +250,8 @@ func (c *Changes) JoinedTeam(o *Organization) (membership TeamRole, users []dire
 	})
 }
 
-// touchConnection is called before a connection is put or deleted.
+// touchConnection saves a connection's current state for the feed. It must be called before the connection is written
+// or deleted.
 func (o *Organization) touchConnection(connection *directory.Connection) {
 	if o.changes != nil {
 		saveOnce(&o.changes.Connections, connection.ID, func() *directory.Connection {
@@ -256,32 +267,33 @@ func (o *Organization) touchSession(session *directory.Session) {
 	}
 }
 
-// touchRecord is called before the organization's own record changes.
+// touchRecord saves the organization's own record for the feed. It must be called before the record changes.
 func (o *Organization) touchRecord(before *directory.Organization) {
 	if o.changes == nil || o.changes.RecordChanged {
 		return
 	}
 	o.changes.RecordChanged, o.changes.Record = true, before
-	for phone := range phones.all(o) { // whose number counts is for the organization to say
+	for phone := range phones.all(o) { // the organization's policy determines which phone number applies
 		o.touchPerson(phone.User)
 	}
 }
 
-// RepublishUser has the feed tell of a user again.
+// RepublishUser adds an update event for a user to the feed, even if the user's record has not changed.
 func (o *Organization) RepublishUser(user *directory.User) {
 	if o.changes != nil {
 		o.changes.Republished = append(o.changes.Republished, user)
 	}
 }
 
-// touchErased notes that nobody can bring a person back. AddEvents then removes their record from earlier events.
+// touchErased records that a user was erased. AddEvents then removes the user's record from earlier events.
 func (o *Organization) touchErased(user *directory.User) {
 	if o.changes != nil {
 		o.changes.Erased = append(o.changes.Erased, user)
 	}
 }
 
-// changesOf returns where to note what changes in an organization; nil while the region's level has no feed.
+// changesOf returns the Changes for an organization, creating it if necessary. It returns nil below level 5, which
+// introduced the feed.
 func (s *State) changesOf(id directory.OrganizationID) *Changes {
 	if s.level < wire.FifthLevel {
 		return nil
@@ -299,9 +311,9 @@ func (s *State) changesOf(id directory.OrganizationID) *Changes {
 	return s.pendingChanges[id]
 }
 
-// recycleChanges forgets what organizations note, and keeps some of the memory.
+// recycleChanges discards the Changes of all organizations and keeps a few empty ones for reuse.
 func (s *State) recycleChanges() {
-	for _, c := range s.pendingChanges { // any order: they are alike
+	for _, c := range s.pendingChanges { // any order: empty Changes are interchangeable
 		if len(s.spare) < 8 && c.isEmpty() {
 			s.spare = append(s.spare, c)
 		}
@@ -309,7 +321,7 @@ func (s *State) recycleChanges() {
 	clear(s.pendingChanges)
 }
 
-// ChangedOrganizations lists the organizations in which something was touched since AddEvents, by id.
+// ChangedOrganizations returns the organizations that were modified since the last call to AddEvents, sorted by ID.
 func (s *State) ChangedOrganizations() (changed []*Organization) {
 	for id, changes := range s.pendingChanges { // any order: sorted below
 		if o, ok := s.touched[id]; ok && !changes.isEmpty() {
@@ -320,10 +332,10 @@ func (s *State) ChangedOrganizations() (changed []*Organization) {
 	return changed
 }
 
-// Changes returns what was touched of an organization that Changed lists.
+// Changes returns the recorded changes of an organization that ChangedOrganizations returned.
 func (o *Organization) Changes() *Changes { return o.changes }
 
-// TakeDeletedOrganizations returns the organizations that were deleted since it was called last.
+// TakeDeletedOrganizations returns the organizations that were deleted since the last call.
 func (s *State) TakeDeletedOrganizations() []*directory.Organization {
 	deleted := s.deleted
 	s.deleted = nil

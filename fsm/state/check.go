@@ -9,8 +9,9 @@ import (
 	"domicile/fsm/tree"
 )
 
-// Check reports whether every index of the view equals a scan of the records that it indexes, and whether the records refer
-// to records that are there. It is for tests and for checking a backup; the error names the first fault.
+// Check verifies that every index of the view matches a scan of the indexed records, and that records refer only to
+// records that exist. It returns an error that describes the first inconsistency. It is used by tests and to verify
+// backups.
 func (v *View) Check() error {
 	c := checker{regionWideCounts: make(map[any]int)}
 	domains := 0
@@ -50,7 +51,7 @@ func countIf[T any](seq iter.Seq[T], match func(T) bool) int {
 
 type checker struct {
 	err              error
-	regionWideCounts map[any]int // how much organizations have of what spans them, by index or by table for hashes
+	regionWideCounts map[any]int // expected size of each region-wide index, keyed by index, or by table for hash indexes
 }
 
 func (c *checker) assert(ok bool, format string, args ...any) {
@@ -63,7 +64,7 @@ func (c *checker) assertCount(label string, got, want int) {
 	c.assert(got == want, "%s: %d rows where a scan gives %d", label, got, want)
 }
 
-// assertIndexed checks that a look-up in an index finds exactly this record.
+// assertIndexed checks that looking up record in the index t returns that same record.
 func assertIndexed[P any](c *checker, label any, t tree.Of[P], record P) {
 	found, ok := t.Get(record)
 	c.assert(ok && any(found) == any(record), "%v holds another record or none", label)

@@ -10,14 +10,14 @@ import (
 	"domicile/internal/seal"
 )
 
-// sampleConnectionSettings are a connection's, with something in each field.
+// sampleConnectionSettings has a non-zero value in every field.
 var sampleConnectionSettings = directory.ConnectionSettings{
 	AuthMethod: directory.AuthPost, Scopes: []string{"groups"}, ResponseMode: directory.ResponseFormPost, Prompt: "login",
 	MaxAge: 60, ACRValues: []string{"urn:acr"}, SharedRedirect: true, NamesIssuer: true, JustInTime: true,
 }
 
-// addConnectionData adds what an owner does about connections, with something in each field: requests, domains, and the region's
-// applications, keys and providers.
+// addConnectionData adds a sample connection, connection requests, domains and audit rows, and the region's
+// applications, signing keys and identity providers. It sets every field in at least one record of each kind.
 func addConnectionData(s *State, o *Organization) {
 	s.PutConnection(o, &directory.Connection{
 		ID: "second", Organization: "acme", Issuer: "https://idp", ClientID: "second", ClientSecret: seal.Sealed("sealed"),
@@ -105,7 +105,8 @@ func TestConnection_queries(t *testing.T) {
 	}
 }
 
-// Whose sign-in goes where, and who stands for whom: acme has the domains a to d.
+// This test checks which connection is selected for each domain, and which connections are authoritative for it. The
+// organization owns the domains a.example to d.example.
 func TestConnectionFor_selectsConnectionByDomain(t *testing.T) {
 	s := New(testIdentity)
 	s.Begin(1000)
@@ -263,7 +264,7 @@ func TestRestore_preservesConnectionData(t *testing.T) {
 	}
 }
 
-// What is kept in a bounded number forgets the oldest.
+// When signing keys or audit rows exceed their limit, the oldest are dropped.
 func TestSigningKeysAndAuditLog_bounded(t *testing.T) {
 	s, o := newSampleState(t)
 	for i := range directory.MaxSigningKeys + 2 {

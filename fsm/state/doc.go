@@ -1,4 +1,4 @@
-// Package state is the replicated memory's shape: copy-on-write trees over immutable records, one set per organization,
-// read through views that never change under the reader.
-// It never decides a rule, reads a clock or touches a disk: fsm writes it, everybody reads it.
+// Package state holds the in-memory state of the ledger: copy-on-write trees of immutable records, with one set of
+// trees per organization. Package fsm writes the state, and all other code reads it through immutable views. The
+// package does not validate commands, read a clock or access the disk.
 package state

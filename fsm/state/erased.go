@@ -12,8 +12,9 @@ import (
 	"domicile/fsm/wire"
 )
 
-// erasedUsers moves with an organization and outlives its deletion, because a backup may bring the organization back. Records from before level 10
-// name no organization, and count for all.
+// erasedUsers records which users were erased. The records move with their organization. They also outlive its
+// deletion, because the organization may be restored from a backup. Records from before level 10 have no organization
+// ID and apply to all organizations.
 var erasedUsers = declareTable(table[*directory.ErasedUser]{
 	frame: frameErased, fields: record.Erased,
 	order: func(a, b *directory.ErasedUser) bool {
@@ -28,14 +29,14 @@ var erasedUsers = declareTable(table[*directory.ErasedUser]{
 	nothingToErase:       "It has ids and hashes.",
 })
 
-// The kinds of identifiers that are remembered as hashes. These strings go into the hashes.
+// Kinds of identifiers that are stored as hashes. These strings are part of the hash input and must not change.
 const (
 	erasedName      = "name"
 	erasedReference = "reference id"
 	erasedSCIMID    = "SCIM id"
 )
 
-// erasedKey returns the key of the record that stands for an identifier.
+// erasedKey returns the key under which the hash of an identifier is stored in erasedUsers.
 func erasedKey(org directory.OrganizationID, kind, value string) *directory.ErasedUser {
 	if kind == erasedName {
 		value = directory.SearchKey(value)
@@ -55,7 +56,8 @@ func (e *erasure) recordID() {
 	erasedUsers.Put(e.state, row)
 }
 
-// recordIdentifiers remembers hashes of the values by which an import finds a person. It leaves out those that somebody else has.
+// recordIdentifiers stores hashes of the values that an import could use to identify the erased person. It skips names
+// that another user also has.
 func (e *erasure) recordIdentifiers() {
 	if !e.isFullErasure() {
 		return
@@ -79,22 +81,23 @@ func (e *erasure) recordIdentifiers() {
 	}
 }
 
-// IsErased reports whether a user of an organization was erased.
+// IsErased reports whether the given user was erased from the organization.
 func (t *tables) IsErased(org directory.OrganizationID, id directory.ResourceID) bool {
 	_, inOrganization := erasedUsers.get(t, &directory.ErasedUser{Organization: org, User: id})
 	_, inAnyOrganization := erasedUsers.get(t, &directory.ErasedUser{User: id})
 	return inOrganization || inAnyOrganization
 }
 
-// IsErasedIdentity reports whether somebody who was erased from an organization had the reference id, the SCIM id, or one of the folded user names
-// and addresses. Empty values match nobody.
+// IsErasedIdentity reports whether a user who was erased from the organization had the given reference ID or SCIM ID,
+// or one of the given case-folded user names and email addresses. Empty values never match.
 func (t *tables) IsErasedIdentity(org directory.OrganizationID, referenceID, scimID string, names ...string) bool {
 	return t.erasedSince(org, erasedReference, referenceID, 0) || t.erasedSince(org, erasedSCIMID, scimID, 0) ||
 		slices.ContainsFunc(names, func(name string) bool { return t.erasedSince(org, erasedName, name, 0) })
 }
 
-// NameErasedSince reports whether a folded user name or address was that of somebody who was erased at or after a time, and is nobody's now.
-// Nodes write failures and refusals in batches, so a row may reach the ledger after the erasure that should have removed it.
+// NameErasedSince reports whether a case-folded user name or email address belonged to a user who was erased at or
+// after since, and is not in use now. Nodes write failures and refusals in batches, so a log row may reach the ledger
+// after the erasure that should have removed it.
 func (t *tables) NameErasedSince(o *Organization, name string, since directory.Time) bool {
 	return t.erasedSince(o.record.ID, erasedName, name, since) && o.addressTakenSince(name) == notShared
 }
@@ -107,7 +110,7 @@ func (t *tables) erasedSince(org directory.OrganizationID, kind, value string, s
 	return ok && row.At >= since
 }
 
-// hasErasures reports whether somebody was erased from an organization at level 10 or later.
+// hasErasures reports whether any user was erased from the organization at level 10 or later.
 func (t *tables) hasErasures(org directory.OrganizationID) bool {
 	if erasedUsers.Count(t) == 0 {
 		return false
@@ -121,22 +124,25 @@ func (t *tables) erasuresOf(org directory.OrganizationID) iter.Seq[*directory.Er
 	return tree.While(rows, func(e *directory.ErasedUser) bool { return e.Organization == org })
 }
 
-// DropErasures forgets who was erased from an organization. It is for one that leaves, or that arrives from another cluster with its own
-// list. A test copy has the ids of its original, and erasures in one must not count for the other.
+// DropErasures deletes the erasure records of an organization. It is called when the organization leaves the cluster,
+// or arrives from another cluster with its own records. A test copy has the same IDs as its original, and erasures in
+// one must not apply to the other.
 func (s *State) DropErasures(org directory.OrganizationID) {
 	if s.hasErasures(org) {
 		erasedUsers.deleteAll(s, s.erasuresOf(org))
 	}
 }
 
-// DropErasuresOfExistingUsers removes records from before level 10 that name a user whom an organization has. They stem from a test copy.
+// DropErasuresOfExistingUsers deletes erasure records from before level 10 that refer to a user who still exists in the
+// organization. Such records were created by erasing the user in a test copy.
 func (s *State) DropErasuresOfExistingUsers(o *Organization) {
 	drop := func(user *directory.User) {
 		if row, ok := erasedUsers.get(s, &directory.ErasedUser{User: user.ID}); ok {
 			erasedUsers.Delete(s, row)
 		}
 	}
-	// The records are those of the whole region, so walking them for each organization would take quadratic time.
+	// Iterate over the users instead of the records. The records cover the whole region, so scanning them for each
+	// organization would take quadratic time.
 	for user := range o.AllUsers() {
 		drop(user)
 	}

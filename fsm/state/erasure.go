@@ -8,32 +8,33 @@ import (
 	"domicile/fsm/wire"
 )
 
-// erasure is the erasure of one person, as the parts of a snapshot see it. Each part declares how it forgets the person, or why it has nothing
-// to forget.
+// erasure describes the erasure of one person. It is passed to every snapshot part, and each part declares either how
+// it removes the person's data or why it has nothing to remove.
 type erasure struct {
 	state        *State
 	organization *Organization
 	user         *directory.User
-	names        []personName // by which records without the user's id may identify the person
+	names        []personName // values that may identify the person in records without a user ID
 }
 
-// personName is a value that identifies a person, or did.
+// personName is a current or former value that identifies a person.
 type personName struct {
 	value         string
-	isLogin       bool           // It is a user name or an address.
-	isDisplayName bool           // It is only a display name, which does not tell two people apart.
-	sharedSince   directory.Time // Records from this time on may mean somebody else, who has the same value.
+	isLogin       bool           // whether it is a user name or an email address
+	isDisplayName bool           // whether it is only a display name, which need not be unique
+	sharedSince   directory.Time // records from this time on may refer to another user with the same value
 }
 
-// notShared is personName.before for a value that nobody else has.
+// notShared is the sharedSince time of a name that no other user has.
 const notShared = directory.Time(math.MaxInt64)
 
-// nothingToErase declares that a part of a snapshot has nothing to forget. The argument documents why.
+// nothingToErase returns a no-op erasure function for a snapshot part that holds no personal data. The argument only
+// documents the reason.
 func nothingToErase(string) func(*erasure) { return func(*erasure) {} }
 
 var allParts = slices.Concat(regionParts, organizationParts, lastParts)
 
-// EraseUser erases a user who has been deleted, and remembers how an import would identify them.
+// EraseUser erases a deleted user, and stores hashes of the values that an import could use to identify the user.
 func (s *State) EraseUser(o *Organization, user *directory.User) {
 	e := s.newErasure(o, user, nil)
 	e.recordIdentifiers()
@@ -47,7 +48,8 @@ func (e *erasure) run() {
 	}
 }
 
-// newErasure collects the names of a user. heir, if not nil, is the same person under a new id, and is not in the organization yet.
+// newErasure prepares the erasure of a user by collecting the user's names. If successor is not nil, it is the same
+// person under a new ID, and has not been added to the organization yet.
 func (s *State) newErasure(o *Organization, user, successor *directory.User) *erasure {
 	e := &erasure{state: s, organization: o, user: user}
 	if s.level < wire.SixthLevel {
@@ -62,7 +64,7 @@ func (s *State) newErasure(o *Organization, user, successor *directory.User) *er
 	for former := range o.formerNamesOf(user.ID) {
 		e.addName(personName{value: former.Name, isLogin: !former.External}, successor)
 	}
-	// Former names are recorded from level 10 on. Earlier ones are known only to the logs.
+	// Former names are recorded only from level 10 on, so older names must be recovered from the logs.
 	for _, name := range slices.Concat(o.audit.namesOf(user.ID), o.sync.namesOf(user.ID)) {
 		e.addName(personName{value: name, isLogin: true}, successor)
 		e.addName(personName{value: directory.LowerASCII(name), isLogin: true}, successor)
@@ -72,7 +74,8 @@ func (s *State) newErasure(o *Organization, user, successor *directory.User) *er
 	return e
 }
 
-// isFullErasure reports whether the rules of level 10 apply. Earlier levels erase less, and must keep doing so.
+// isFullErasure reports whether the ledger is at level 10 or later. Earlier levels erase less data, and their behavior
+// must not change.
 func (e *erasure) isFullErasure() bool { return e.state.level >= wire.TenthLevel }
 
 func (e *erasure) addName(name personName, successor *directory.User) {
@@ -95,12 +98,13 @@ func (e *erasure) addName(name personName, successor *directory.User) {
 	name.sharedSince = o.addressTakenSince(key)
 	for other := range o.UsersByExternalID(text) {
 		name.sharedSince = min(name.sharedSince, other.Created)
-		break // The first one is the oldest.
+		break // The first user is the oldest.
 	}
 	e.names = append(e.names, name)
 }
 
-// addressTakenSince returns the earliest time at which a present holder of a folded address or user name can have had it, or unshared.
+// addressTakenSince returns the earliest time at which a current user could have had the case-folded email address or
+// user name. It returns notShared if the address is not in use.
 func (o *Organization) addressTakenSince(address string) directory.Time {
 	if o.record.AccountKind(address) != directory.AccountNone {
 		return 0
@@ -110,13 +114,14 @@ func (o *Organization) addressTakenSince(address string) directory.Time {
 		since = holder.Created
 	}
 	for holder := range o.UsersByEmail(address) {
-		return min(since, holder.Created) // The first one is the oldest.
+		return min(since, holder.Created) // The first user is the oldest.
 	}
 	return since
 }
 
-// refersToPerson reports whether a name means the erased person in a record from a certain time. about is the record's user, and may be empty. A record
-// about another user keeps what is, or was, that user's too.
+// refersToPerson reports whether name refers to the erased person in a record that was written at the given time.
+// subject is the user that the record is about, and may be empty. In a record about another user, that user's own
+// current and former names do not match.
 func (e *erasure) refersToPerson(name personName, at directory.Time, subject directory.ResourceID) bool {
 	if other, ok := e.otherUser(subject); ok {
 		return name.sharedSince == notShared && !e.organization.hasName(other, name.value)
@@ -124,7 +129,7 @@ func (e *erasure) refersToPerson(name personName, at directory.Time, subject dir
 	return at < name.sharedSince
 }
 
-// otherUser finds a user, or a deleted one, who is not being erased.
+// otherUser returns the existing or deleted user with the given ID, unless that user is the one being erased.
 func (e *erasure) otherUser(id directory.ResourceID) (*directory.User, bool) {
 	if id == "" || id == e.user.ID || !e.isFullErasure() {
 		return nil, false
@@ -135,7 +140,7 @@ func (e *erasure) otherUser(id directory.ResourceID) (*directory.User, bool) {
 	return e.organization.User(id)
 }
 
-// hasName reports whether a text is one of the present or former names of a user.
+// hasName reports whether text is one of the user's current or former names.
 func (o *Organization) hasName(user *directory.User, text string) bool {
 	names := append([]string{user.UserName, user.UserNameKey, user.ExternalID, user.DisplayName}, user.Emails...)
 	for former := range o.formerNamesOf(user.ID) {

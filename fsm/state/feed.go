@@ -11,9 +11,9 @@ import (
 
 // feed is an organization's part of the change feed.
 type feed struct {
-	deletions   tree.Of[*directory.EventRow] // of those that tell that a user or group was deleted, by (number, position)
-	size        int                          // as of EventRow.Size
-	droppedUpTo directory.EventPosition      // what came up to here is not kept any more
+	deletions   tree.Of[*directory.EventRow] // events about deleted users and groups, by (number, position)
+	size        int                          // sum of EventRow.Size over all events
+	droppedUpTo directory.EventPosition      // events up to this position have been discarded
 }
 
 func newFeed() feed {
@@ -24,11 +24,11 @@ func newFeed() feed {
 
 func lessEvent(a, b *directory.EventRow) bool { return a.EventPosition.Before(b.EventPosition) }
 
-// events are rows of the feed by position: those of an organization, or of the whole region.
+// events holds the feed rows of an organization or of the whole region, in position order.
 type events struct{ rows tree.Of[*directory.EventRow] }
 
-// Events iterates over the rows, from the one that holds the first event after a position: that may be the position's own, which tells of
-// more people.
+// Events iterates over the rows that contain events after the given position. A row can contain events for many users,
+// so the first row may be the one that contains the position itself.
 func (e *events) Events(after directory.EventPosition) iter.Seq[*directory.EventRow] {
 	return func(yield func(*directory.EventRow) bool) {
 		pivot := &directory.EventRow{EventPosition: after}
@@ -43,18 +43,18 @@ func (e *events) Events(after directory.EventPosition) iter.Seq[*directory.Event
 	}
 }
 
-// HasEvent reports whether there still is an event of the same command as that at a place.
+// HasEvent reports whether the feed still contains an event from the same command as the given position.
 func (e *events) HasEvent(at directory.EventPosition) bool {
 	row, ok := e.rows.Last(&directory.EventRow{EventPosition: at})
 	return ok && row.Seq == at.Seq && row.At == at.At
 }
 
-// EventsBefore returns the place before the last n events of an organization.
+// EventsBefore returns the position just before the organization's last n events.
 func (o *Organization) EventsBefore(n int) directory.EventPosition {
 	return o.positionBeforeLast(n, o.feed.droppedUpTo)
 }
 
-// EventsBefore is the same for the whole region.
+// EventsBefore returns the position just before the region's last n events.
 func (t *tables) EventsBefore(n int) directory.EventPosition {
 	return t.positionBeforeLast(n, t.EventsDroppedUpTo())
 }
@@ -71,10 +71,10 @@ func (e *events) positionBeforeLast(n int, droppedUpTo directory.EventPosition) 
 	return droppedUpTo
 }
 
-// EventsDroppedUpTo is the position up to which events are not kept any more.
+// EventsDroppedUpTo returns the position up to which the organization's events have been discarded.
 func (o *Organization) EventsDroppedUpTo() directory.EventPosition { return o.feed.droppedUpTo }
 
-// EventsDroppedUpTo is the newest position up to which events of some organization are not kept any more.
+// EventsDroppedUpTo returns the latest position up to which the events of any organization have been discarded.
 func (t *tables) EventsDroppedUpTo() directory.EventPosition {
 	latest := t.eventsSwept
 	for o := range t.Organizations() {
@@ -85,10 +85,10 @@ func (t *tables) EventsDroppedUpTo() directory.EventPosition {
 	return latest
 }
 
-// MarkEventsDropped says that the feed lacks what happened up to a position.
+// MarkEventsDropped records that the feed is missing the events up to the given position.
 func (o *Organization) MarkEventsDropped(upTo directory.EventPosition) { o.feed.droppedUpTo = upTo }
 
-// BeginFeed lets the feed begin after a command: what was there before it is in no event.
+// BeginFeed starts the feed after the command with the given seq. There are no events for earlier changes.
 func (s *State) BeginFeed(seq uint64) {
 	for _, found := range slices.Collect(s.Organizations()) {
 		o, _ := s.Write(found.record.ID)
@@ -97,7 +97,8 @@ func (s *State) BeginFeed(seq uint64) {
 	}
 }
 
-// IDsByNumber finds the id of a user or group, and a user's reference id. It also finds a deleted one that the feed still mentions.
+// IDsByNumber returns the ID of a user or group and, for a user, the reference ID. It also finds deleted users and
+// groups that the feed still mentions.
 func (o *Organization) IDsByNumber(n directory.Number) (id directory.ResourceID, reference string, ok bool) {
 	if user, ok := o.UserByNumber(n); ok {
 		return user.ID, o.ReferenceID(directory.ReferenceUser, string(user.ID)), true
@@ -111,7 +112,8 @@ func (o *Organization) IDsByNumber(n directory.Number) (id directory.ResourceID,
 	return "", "", false
 }
 
-// AddEvents adds what the feed tells of the changes of an organization, and forgets them; o is nil when it is gone.
+// AddEvents appends the events for an organization's recorded changes to the feed, and then resets those changes. o is
+// nil if the organization was deleted.
 func (s *State) AddEvents(o *Organization, rows []*directory.EventRow) {
 	for _, row := range rows {
 		s.addEvent(o, row)
@@ -124,10 +126,10 @@ func (s *State) AddEvents(o *Organization, rows []*directory.EventRow) {
 	o.changes.reset()
 }
 
-// addEvent puts a row where it belongs; o is nil when the organization is gone.
+// addEvent adds a row to the feeds of the region and the organization. o is nil if the organization was deleted.
 func (s *State) addEvent(o *Organization, row *directory.EventRow) {
 	tree.Set(&s.events.rows, row)
-	if o == nil || row.Kind.OutlivesOrganization() { // also if it is back
+	if o == nil || row.Kind.OutlivesOrganization() { // such rows stay out of the organization's feed even if it has returned
 		return
 	}
 	tree.Set(&o.events.rows, row)
@@ -146,8 +148,8 @@ func (s *State) dropEvent(o *Organization, row *directory.EventRow) {
 	}
 }
 
-// replaceEventsWithPlaceholders leaves of the events of an organization that is deleted one place for each command, so that those who have read up to there
-// can go on.
+// replaceEventsWithPlaceholders replaces the events of a deleted organization with one empty row per command, so that
+// consumers whose cursor points to one of those events can continue.
 func (s *State) replaceEventsWithPlaceholders(o *Organization) {
 	last := uint64(0)
 	for row := range o.events.rows.All() {
@@ -159,7 +161,7 @@ func (s *State) replaceEventsWithPlaceholders(o *Organization) {
 	}
 }
 
-// sweepEvents forgets organizations that were deleted, after as long as any event is kept.
+// sweepEvents removes the remaining rows of deleted organizations once the retention period for events has passed.
 func (s *State) sweepEvents() {
 	retention, _ := s.settings.EventLimits()
 	for {
@@ -174,7 +176,7 @@ func (s *State) sweepEvents() {
 	}
 }
 
-// trimEvents brings the feed back within its bounds.
+// trimEvents drops an organization's oldest events until its feed is within the age and size limits.
 func (s *State) trimEvents(o *Organization) {
 	retention, maxSize := s.settings.EventLimits()
 	for {
@@ -187,10 +189,10 @@ func (s *State) trimEvents(o *Organization) {
 	}
 }
 
-// trimInterval is after how many commands the events of all organizations are added up.
+// trimInterval is the number of commands between checks of the total size of all feeds.
 const trimInterval = 256
 
-// trimAllEvents drops the oldest events of the cluster while there are too many.
+// trimAllEvents drops the oldest events in the region if the total size of all feeds exceeds the limit.
 func (s *State) trimAllEvents() {
 	if s.seq%trimInterval != 0 || s.level < wire.SeventhLevel {
 		return
@@ -202,7 +204,7 @@ func (s *State) trimAllEvents() {
 	}
 	var oldest []*directory.EventRow
 	for row := range s.events.rows.All() {
-		if excess <= 0 || len(oldest) == 64*trimInterval { // in parts, if the bound was lowered
+		if excess <= 0 || len(oldest) == 64*trimInterval { // spread the work over several calls if the limit was lowered
 			break
 		}
 		if row.Organization != "" && !row.Kind.OutlivesOrganization() {
@@ -217,12 +219,14 @@ func (s *State) trimAllEvents() {
 	}
 }
 
-// isDeletionEvent reports whether a row tells that a user or group was deleted: later ones may still call it by its number.
+// isDeletionEvent reports whether a row records the deletion of a user or group. Other rows may still refer to that
+// user or group by number.
 func isDeletionEvent(row *directory.EventRow) bool {
 	return row.Kind == directory.UserDeleted || row.Kind == directory.GroupDeleted
 }
 
-// redactEvents leaves of the events about people who are erased their places and ids.
+// redactEvents removes the user records and phone numbers from the events about erased users. The events keep their
+// positions and IDs.
 func (s *State) redactEvents(o *Organization, erased []*directory.User) {
 	if len(erased) == 0 {
 		return

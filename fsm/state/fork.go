@@ -5,15 +5,16 @@ import (
 	"domicile/fsm/directory"
 )
 
-// Fork returns a writer's copy of the view, which remembers no requests. The view and its other forks stay as they are, and
-// may be read and forked meanwhile.
+// Fork returns a writable copy of the view, without the remembered request results. Writes to the copy do not affect
+// the view or its other forks, and the view may be read and forked concurrently.
 func (v *View) Fork() *State {
 	s := &State{tables: v.tables, touched: make(map[directory.OrganizationID]*Organization)}
 	s.results = dedup.Results{}
 	return s
 }
 
-// ForkOrganization is Fork for changes to one organization that no event will tell of, such as those before it is archived.
+// ForkOrganization is like Fork but also returns a writable copy of one organization, whose changes produce no events.
+// It is used, for example, to modify an organization before archiving it.
 func (v *View) ForkOrganization(org *Organization) (*State, *Organization) {
 	s := v.Fork()
 	o, _ := s.Write(org.record.ID)

@@ -8,11 +8,12 @@ import (
 	"domicile/fsm/tree"
 )
 
-// Identity providers delete groups and create them again, so the ledger remembers a deleted group. It is in one of three states:
+// Identity providers delete and recreate groups, so the ledger remembers deleted groups. A deleted group is in one of
+// three states:
 //
-//	waiting    a new group with the same externalId takes over its team and mappings
-//	standing   it also has restored members (Stands), so it still gives them access, and does not expire
-//	succeeded  a new group has taken over (Successor); it only leads old losses to that group
+//   - Waiting: a new group with the same externalId will take over its team and mappings.
+//   - Waiting with restored members: it also still grants access to those members, and does not expire.
+//   - Replaced: a new group has taken over (Successor). The record only redirects old losses to that group.
 
 var (
 	formerGroups = declareTable(table[*directory.FormerGroup]{
@@ -38,7 +39,8 @@ var (
 		}}
 )
 
-// FormerGroup finds the group with an externalId that was deleted last, and has no successor.
+// FormerGroup returns the most recently deleted group with the given externalId that has no successor and has not
+// expired.
 func (o *Organization) FormerGroup(externalID string, now directory.Time) (found *directory.FormerGroup, ok bool) {
 	pivot := &directory.FormerGroup{Group: directory.Group{ExternalID: externalID}}
 	for former := range tree.While(tree.From(formerGroups.byIndex(o, formerByExternalID), pivot), func(f *directory.FormerGroup) bool { return f.Group.ExternalID == externalID }) {
@@ -49,7 +51,8 @@ func (o *Organization) FormerGroup(externalID string, now directory.Time) (found
 	return found, found != nil
 }
 
-// PutFormerGroup remembers a deleted group. It forgets the oldest ones if there are too many, and expired ones unless stays renews them.
+// PutFormerGroup stores a deleted group. If there are too many, it removes the oldest. It also removes expired groups,
+// except that it renews those for which shouldRenew returns true.
 func (o *Organization) PutFormerGroup(former *directory.FormerGroup, now directory.Time, shouldRenew func(*directory.FormerGroup) bool) {
 	o.putFormerGroup(former)
 	for {
@@ -68,7 +71,7 @@ func (o *Organization) PutFormerGroup(former *directory.FormerGroup, now directo
 	}
 }
 
-// FormerGroups iterates over the deleted groups that are remembered, the oldest group first.
+// FormerGroups iterates over the stored deleted groups in creation order.
 func (o *Organization) FormerGroups() iter.Seq[*directory.FormerGroup] { return formerGroups.all(o) }
 
 func (o *Organization) putFormerGroup(former *directory.FormerGroup) {
@@ -81,7 +84,7 @@ func (o *Organization) putFormerGroup(former *directory.FormerGroup) {
 	}
 }
 
-// SetSuccessor puts another group in the place of a deleted one.
+// SetSuccessor records that group replaces a deleted group, and moves the deleted group's restored memberships to it.
 func (o *Organization) SetSuccessor(former *directory.FormerGroup, group directory.Number) {
 	next := *former
 	next.Successor, next.InUse = group, false
@@ -97,15 +100,15 @@ func (o *Organization) dropFormerGroup(former *directory.FormerGroup) {
 	}
 }
 
-// TouchTeamsOfFormerGroups must precede a change of the rules. A deleted group with restored members has a team too, and without this
-// call the feed has no event when that team appears or disappears.
+// TouchTeamsOfFormerGroups must be called before the group mappings change. A deleted group with restored members also
+// has a team. Without this call, the feed would have no event when that team appears or disappears.
 func (o *Organization) TouchTeamsOfFormerGroups() {
 	for former := range formerGroups.byIndex(o, formerByName).All() {
 		o.touchTeam(former.Group.Team)
 	}
 }
 
-// setHasRestoredMembers notes whether a deleted group has restored members.
+// setHasRestoredMembers records whether a deleted group has restored members.
 func (o *Organization) setHasRestoredMembers(group directory.Number, hasMembers bool) {
 	former, ok := formerGroups.get(o, &directory.FormerGroup{Group: directory.Group{Number: group}})
 	if !ok || former.InUse == hasMembers {
@@ -116,7 +119,8 @@ func (o *Organization) setHasRestoredMembers(group directory.Number, hasMembers 
 	o.putFormerGroup(&next)
 }
 
-// ResolveGroup follows the successors of a group to the last one, which may be deleted too.
+// ResolveGroup returns the group with number n or, if that group was deleted and replaced, its latest successor. The
+// result may itself be a deleted group.
 func (o *Organization) ResolveGroup(n directory.Number) (*directory.Group, bool) {
 	for {
 		if group, ok := o.GroupByNumber(n); ok {
@@ -124,7 +128,7 @@ func (o *Organization) ResolveGroup(n directory.Number) (*directory.Group, bool)
 		}
 		former, ok := formerGroups.get(o, &directory.FormerGroup{Group: directory.Group{Number: n}})
 		switch {
-		case !ok || former.Successor != 0 && former.Successor <= n: // successors are younger
+		case !ok || former.Successor != 0 && former.Successor <= n: // a successor always has a higher number
 			return nil, false
 		case former.Successor == 0:
 			return &former.Group, true
@@ -133,7 +137,7 @@ func (o *Organization) ResolveGroup(n directory.Number) (*directory.Group, bool)
 	}
 }
 
-// EffectiveGroupsFromName is GroupsFromName with the deleted groups that have restored members.
+// EffectiveGroupsFromName is like GroupsFromName but also includes deleted groups that have restored members.
 func (o *Organization) EffectiveGroupsFromName(key string) iter.Seq[*directory.Group] {
 	existing := o.GroupsFromName(key)
 	withRestored := formerGroups.byIndex(o, formerByName)

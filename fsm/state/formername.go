@@ -29,7 +29,8 @@ func (o *Organization) formerNamesOf(user directory.ResourceID) iter.Seq[*direct
 	return formerNamesIn(formerNames, o, user)
 }
 
-// RecordFormerNames records the user name, addresses and external id that a user has lost since old was replaced.
+// RecordFormerNames stores the user name, email addresses and external ID of old that the user's current record no
+// longer has.
 func (s *State) RecordFormerNames(o *Organization, old *directory.User) {
 	if s.level < wire.TenthLevel {
 		return
@@ -53,7 +54,7 @@ func (s *State) RecordFormerNames(o *Organization, old *directory.User) {
 }
 
 func (s *State) putFormerName(o *Organization, user directory.ResourceID, name string, external bool) {
-	// The copies keep the record from holding on to the user's old document.
+	// Clone the strings so that the record does not keep the user's old document in memory.
 	formerNames.Put(o, &directory.FormerName{
 		User: directory.ResourceID(strings.Clone(string(user))), Name: strings.Clone(name), External: external, Seq: s.seq,
 	})

@@ -6,7 +6,8 @@ import (
 	"domicile/fsm/tree"
 )
 
-// Freezes has the organizations that are about to be deleted. The table declares no owner, so that a freeze is not part of the copy.
+// Freezes holds the organizations that are about to be deleted. The table does not set the organization function, so
+// that a freeze is not included in the copy that is saved before the deletion.
 var Freezes = declareTable(table[*directory.Freeze]{
 	frame: frameFreeze, fields: record.Freeze,
 	order:   func(a, b *directory.Freeze) bool { return a.Organization < b.Organization },
@@ -18,15 +19,15 @@ var Freezes = declareTable(table[*directory.Freeze]{
 
 // Freeze returns the active freeze of an organization.
 func (t *tables) Freeze(id directory.OrganizationID) (*directory.Freeze, bool) {
-	if Freezes.Count(t) == 0 { // Every command checks this.
+	if Freezes.Count(t) == 0 { // fast path, because every command checks for a freeze
 		return nil, false
 	}
 	freeze, ok := Freezes.get(t, &directory.Freeze{Organization: id})
 	return freeze, ok && t.at < freeze.Expires
 }
 
-// Extract returns a view with one organization, its keys and webhooks, and the region's roles. It has no sessions and no events, and
-// shares the organization's memory with v.
+// Extract returns a view that contains only one organization, its API keys and webhooks, and the region's roles. The
+// view has no sessions and no region-wide events. It shares the organization's memory with v.
 func (v *View) Extract(o *Organization) *View {
 	s := New(v.identity)
 	s.seq, s.at, s.level, s.founded = v.seq, v.at, v.level, v.founded

@@ -2,30 +2,33 @@ package state
 
 import "context"
 
-// Freshness says how new a view must be.
+// Freshness specifies how up to date a view must be.
 type Freshness struct {
 	confirmed bool
 	seq       uint64
 }
 
-// Local is whatever this node has applied: for checks that may lag by a replication delay (sessions, bearer tokens).
+// Local requests the state that this node has applied so far. It is for checks that can tolerate replication lag, such
+// as those of sessions and bearer tokens.
 func Local() Freshness { return Freshness{} }
 
-// Confirmed reflects every write that was acknowledged before the call, on whichever node.
+// Confirmed requests a view that includes every write that any node acknowledged before the call.
 func Confirmed() Freshness { return Freshness{confirmed: true} }
 
-// AtLeast reflects the command with this seq, and possibly nothing newer: to read what this request has just written.
+// AtLeast requests a view that includes the command with the given seq, but not necessarily anything newer. A request
+// can use it to read its own writes.
 func AtLeast(seq uint64) Freshness { return Freshness{seq: seq} }
 
-// IsConfirmed reports whether a read index is needed.
+// IsConfirmed reports whether the view must be confirmed by the leader with a read index.
 func (f Freshness) IsConfirmed() bool { return f.confirmed }
 
-// Seq is the least seq wanted, 0 for none.
+// Seq returns the minimum seq that the view must have, or 0 if there is no minimum.
 func (f Freshness) Seq() uint64 { return f.seq }
 
-// Viewer gives views of the ledger.
+// Viewer provides views of the ledger.
 type Viewer interface {
-	// View waits (bounded by ctx and the node's own limit) until the freshness is reached. The error is an
-	// *directory.Error of KindUnavailable: no leader, node behind, node cut off.
+	// View waits until a view with the requested freshness is available, ctx is done, or the node's own timeout
+	// expires. It returns a *directory.Error of KindUnavailable if there is no leader, or if the node is lagging or
+	// partitioned.
 	View(ctx context.Context, f Freshness) (*View, error)
 }

@@ -26,51 +26,52 @@ var (
 
 func lessGrant(a, b *directory.Grant) bool { return directory.CompareGrants(a, b) < 0 }
 
-// GrantsOf iterates over what a person was given by hand.
+// GrantsOf iterates over a user's manual grants.
 func (o *Organization) GrantsOf(user directory.Number) iter.Seq[*directory.Grant] {
-	if grants.Count(o) == 0 { // as in most organizations, and each write to a person asks
+	if grants.Count(o) == 0 { // fast path: most organizations have no grants, and every write to a user calls this
 		return func(func(*directory.Grant) bool) {}
 	}
 	return tree.While(grants.from(o, &directory.Grant{User: user}), func(g *directory.Grant) bool { return g.User == user })
 }
 
-// GrantsIn iterates over what people were given by hand in a team, by person.
+// GrantsIn iterates over the manual grants in a team, in user number order.
 func (o *Organization) GrantsIn(team directory.TeamID) iter.Seq[*directory.Grant] {
 	return o.GrantsInAfter(team, 0)
 }
 
-// GrantsInAfter is GrantsIn from the first person above n.
+// GrantsInAfter is like GrantsIn but starts at the first user whose number is greater than n.
 func (o *Organization) GrantsInAfter(team directory.TeamID, n directory.Number) iter.Seq[*directory.Grant] {
 	return tree.While(tree.From(grants.byIndex(o, grantsByTeam), &directory.Grant{Team: team, User: n + 1}), func(g *directory.Grant) bool { return g.Team == team })
 }
 
-// AllGrants iterates over everything that was given by hand, by person.
+// AllGrants iterates over all manual grants in user number order.
 func (o *Organization) AllGrants() iter.Seq[*directory.Grant] { return grants.all(o) }
 
-// GrantsAfter is AllGrants from the first person above n.
+// GrantsAfter is like AllGrants but starts at the first user whose number is greater than n.
 func (o *Organization) GrantsAfter(n directory.Number) iter.Seq[*directory.Grant] {
 	return grants.from(o, &directory.Grant{User: n + 1})
 }
 
-// GrantCount counts what was given by hand.
+// GrantCount returns the number of manual grants.
 func (o *Organization) GrantCount() int { return grants.Count(o) }
 
-// HasOverrides reports whether somebody's role in a team is overridden.
+// HasOverrides reports whether any user's role in a team is overridden.
 func (o *Organization) HasOverrides() bool { return grants.byIndex(o, overrides).Len() > 0 }
 
-// Grant finds the grant that is about the same as another one.
+// Grant returns the stored grant that directory.CompareGrants considers equal to key.
 func (o *Organization) Grant(key *directory.Grant) (*directory.Grant, bool) {
 	return grants.get(o, key)
 }
 
-// IsInTeam reports whether something but an override puts a person in a team, deactivated people too.
+// IsInTeam reports whether a user is in a team for any reason other than an override. It treats a deactivated user as
+// active.
 func (o *Organization) IsInTeam(user *directory.User, team directory.TeamID, now directory.Time) bool {
 	active := *user
 	active.Active = true
 	return slices.ContainsFunc(o.Access(&active, now).Teams, func(t directory.TeamAccess) bool { return t.ID == team })
 }
 
-// PutGrant gives somebody something; a grant about the same is replaced.
+// PutGrant adds a grant, replacing any existing grant with the same key.
 func (s *State) PutGrant(o *Organization, grant *directory.Grant) {
 	o.touchPerson(grant.User)
 	if old, ok := grants.get(o, grant); ok {
@@ -88,8 +89,8 @@ func (s *State) dropGrant(o *Organization, grant *directory.Grant) {
 	}
 }
 
-// DropGrant takes a grant away, and with it what was kept of its team for this grant only. The caller ends overrides that lose their last
-// source.
+// DropGrant removes a grant, and also the stored record of its team if only this grant required it. The caller must
+// remove overrides in teams that the user is no longer in.
 func (s *State) DropGrant(o *Organization, grant *directory.Grant) {
 	s.dropGrant(o, grant)
 	if !grant.Override {
@@ -97,7 +98,7 @@ func (s *State) DropGrant(o *Organization, grant *directory.Grant) {
 	}
 }
 
-// EraseGrants takes away all that a person was given, restored memberships too: nobody can bring the person back any more.
+// EraseGrants removes all grants and restored memberships of a user who can no longer be restored.
 func (s *State) EraseGrants(o *Organization, user directory.Number) {
 	for _, grant := range slices.Collect(o.GrantsOf(user)) {
 		s.DropGrant(o, grant)
@@ -105,7 +106,7 @@ func (s *State) EraseGrants(o *Organization, user directory.Number) {
 	o.RemoveRestoredFromLoss(0, user)
 }
 
-// DropStaleOverrides ends a person's overrides in teams that nothing else puts them in now.
+// DropStaleOverrides removes a user's overrides in teams that the user is no longer in.
 func (s *State) DropStaleOverrides(o *Organization, number directory.Number) {
 	if !o.HasOverrides() {
 		return

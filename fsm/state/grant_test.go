@@ -7,7 +7,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// addAccessData adds a team with a member by hand, whose role is overridden, and a deleted group whose place may be taken.
+// addAccessData adds a team with a manually added member whose role is overridden, an owner, two deleted groups, a
+// restored membership, an API key and an invitation.
 func addAccessData(s *State, o *Organization) {
 	o.PutTeam(&directory.Team{ID: "team", TeamFields: directory.TeamFields{Name: "Team"}, NameKey: "team", Version: 1})
 	s.PutGrant(o, &directory.Grant{User: 1, Team: "team", Role: directory.RoleMember, Expires: 9000})
@@ -49,7 +50,8 @@ func TestCheck_detectsInconsistentAccess(t *testing.T) {
 	}
 }
 
-// Grants that have ended go at the start of an entry, a bounded number at a time, and overrides with the last source.
+// Begin removes a limited number of expired grants per log entry. An override is removed together with the user's last
+// grant in its team.
 func TestBegin_sweepsGrants(t *testing.T) {
 	s, o := newSampleState(t)
 	for i := range 300 {

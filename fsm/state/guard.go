@@ -5,16 +5,16 @@ import (
 	"domicile/fsm/tree"
 )
 
-// This file counts the people who lost something within a sliding window, for directory.Guard. The count ignores where one loss ends and the
-// next begins, so that many removals are noticed even if they fall into two losses.
+// This file counts the users who lost access within a sliding window, for directory.Guard. The count ignores the
+// boundaries between losses, so that a mass removal is detected even if it is split across two losses.
 
 type guard struct {
 	recent       tree.Of[recentLoss] // by user
 	recentByTime tree.Of[recentLoss] // by (at, user)
-	deletedCount int                 // of them, those whose account was deleted
+	deletedCount int                 // number of users in recent whose accounts were deleted
 }
 
-// recentLoss is the last time that somebody lost something.
+// recentLoss records the last time that a user lost access.
 type recentLoss struct {
 	user    directory.Number
 	at      directory.Time
@@ -28,7 +28,7 @@ func newGuard() guard {
 	}
 }
 
-// AddRecentLoss notes that somebody lost something now, and whether the account is gone.
+// AddRecentLoss records that a user lost access at the given time, and whether the account was deleted.
 func (o *Organization) AddRecentLoss(user directory.Number, deleted bool, now directory.Time) {
 	row := recentLoss{user, now, deleted}
 	if old, ok := tree.Set(&o.losses.recent, row); ok {
@@ -47,7 +47,8 @@ func (g *guard) unindex(row recentLoss) {
 	}
 }
 
-// CountRecentLosses counts the people who lost something after a time, and how many of them were deleted. It forgets the others.
+// CountRecentLosses returns the number of users who lost access after the given time, and how many of them were
+// deleted. It discards older entries.
 func (o *Organization) CountRecentLosses(after directory.Time) (users, deleted int) {
 	for {
 		oldest, ok := o.losses.recentByTime.Min()
@@ -59,7 +60,7 @@ func (o *Organization) CountRecentLosses(after directory.Time) (users, deleted i
 	}
 }
 
-// ResetRecentLosses starts a new count, after owner and operator were told.
+// ResetRecentLosses restarts the count. It is called after the owner and the operator have been notified.
 func (o *Organization) ResetRecentLosses() { o.losses.guard = newGuard() }
 
 func (c *checker) checkGuard(g *guard) {

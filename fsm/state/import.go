@@ -9,7 +9,8 @@ import (
 )
 
 var (
-	// Imports are the users and groups that came from another service. A user's record stays for as long as the user may be restored.
+	// Imports holds the users and groups that were imported from another service. A deleted user's record is kept for
+	// as long as the user can be restored.
 	Imports = declareTable(table[*directory.Imported]{
 		frame: frameImported, fields: record.Imported,
 		order:        lessImported,
@@ -27,7 +28,7 @@ var (
 		},
 	}
 
-	// SCIMPaths has one record for an organization, or none.
+	// SCIMPaths holds at most one record per organization.
 	SCIMPaths = declareTable(table[*directory.SCIMPath]{
 		frame: frameSCIMPath, fields: record.SCIMPath,
 		order: func(_, _ *directory.SCIMPath) bool { return false },
@@ -38,13 +39,13 @@ var (
 
 func lessImported(a, b *directory.Imported) bool { return a.ID < b.ID }
 
-// ImportedAnywhere reports whether a user or group of any organization came with this id.
+// ImportedAnywhere reports whether a user or group with this ID was imported into any organization.
 func (t *tables) ImportedAnywhere(id directory.ResourceID) bool {
 	_, ok := Imports.byIndex(t, importsByID).Get(&directory.Imported{ID: id})
 	return ok
 }
 
-// ImportedInto returns the organization into which a user or group was imported with this id.
+// ImportedInto returns the organization into which the user or group with this ID was imported.
 func (v *View) ImportedInto(id directory.ResourceID) (*Organization, bool) {
 	imported, ok := Imports.byIndex(v, importsByID).Get(&directory.Imported{ID: id})
 	if !ok {
@@ -56,7 +57,7 @@ func (v *View) ImportedInto(id directory.ResourceID) (*Organization, bool) {
 // AllImported iterates over the records of the organization's imported users and groups.
 func (o *Organization) AllImported() iter.Seq[*directory.Imported] { return Imports.all(o) }
 
-// Imported finds what is kept of a user or group that came from another service.
+// Imported returns the import record of a user or group.
 func (o *Organization) Imported(id directory.ResourceID) (*directory.Imported, bool) {
 	if Imports.Count(o) == 0 {
 		return nil, false
@@ -64,7 +65,7 @@ func (o *Organization) Imported(id directory.ResourceID) (*directory.Imported, b
 	return Imports.get(o, &directory.Imported{ID: id})
 }
 
-// SCIMID returns the id by which the identity provider knows a user or group.
+// SCIMID returns the ID by which the identity provider knows a user or group.
 func (o *Organization) SCIMID(id directory.ResourceID) string {
 	if Imports.byIndex(o, importsBySCIMID).Len() > 0 {
 		if imported, ok := o.Imported(id); ok && imported.SCIMID != "" {
@@ -74,7 +75,7 @@ func (o *Organization) SCIMID(id directory.ResourceID) string {
 	return string(id)
 }
 
-// BySCIMID finds the user, or the group, that had an id at the service before. The user may be a deleted one.
+// BySCIMID returns the ID of the user or group that had scimID in the previous service. The user may have been deleted.
 func (o *Organization) BySCIMID(group bool, scimID string) (directory.ResourceID, bool) {
 	if ids := Imports.byIndex(o, importsBySCIMID); ids.Len() > 0 {
 		if imported, ok := ids.Get(&directory.Imported{Group: group, SCIMID: scimID}); ok {
@@ -84,7 +85,7 @@ func (o *Organization) BySCIMID(group bool, scimID string) (directory.ResourceID
 	return "", false
 }
 
-// SCIMPath returns the base path of the service before; empty: there is none.
+// SCIMPath returns the SCIM base path of the previous service, or "" if there is none.
 func (o *Organization) SCIMPath() string {
 	if stored, ok := SCIMPaths.first(o); ok {
 		return stored.Path
@@ -92,8 +93,9 @@ func (o *Organization) SCIMPath() string {
 	return ""
 }
 
-// UserAwaitingSCIM finds the imported person whom the identity provider means by a folded user name or primary address. The provider is trusted only for the
-// organization's own domains: it does not get the account of a guest.
+// UserAwaitingSCIM returns the imported user who is waiting to be taken over by the identity provider and who matches a
+// case-folded user name or primary email address. The identity provider is trusted only for the organization's own
+// domains, so it cannot take over the account of a guest.
 func (o *Organization) UserAwaitingSCIM(name string, addresses []string) (*directory.User, bool) {
 	if Imports.Count(o) == 0 {
 		return nil, false
@@ -115,7 +117,7 @@ func (o *Organization) UserAwaitingSCIM(name string, addresses []string) (*direc
 	return nil, false
 }
 
-// deleteImport drops what is kept of a group that is gone for good.
+// deleteImport removes the import record of a deleted group.
 func (o *Organization) deleteImport(id directory.ResourceID) {
 	if imported, ok := o.Imported(id); ok {
 		Imports.Delete(o, imported)

@@ -7,7 +7,7 @@ import (
 	"domicile/fsm/record"
 )
 
-// Invitations are the open ones, by person.
+// Invitations holds the pending invitations, by user ID.
 var Invitations = declareTable(table[*directory.Invitation]{
 	frame: frameInvitation, fields: record.Invitation,
 	order:        func(a, b *directory.Invitation) bool { return a.User < b.User },
@@ -18,12 +18,13 @@ var Invitations = declareTable(table[*directory.Invitation]{
 	},
 })
 
-// Invitation finds the open invitation of a person, who may be deleted and restored meanwhile.
+// Invitation returns a user's pending invitation. The invitation is kept if the user is deleted and later restored.
 func (o *Organization) Invitation(user directory.ResourceID) (*directory.Invitation, bool) {
 	return Invitations.get(o, &directory.Invitation{User: user})
 }
 
-// InvitedUsers iterates over the people who have an open invitation and one of these folded addresses as user name.
+// InvitedUsers iterates over the users who have a pending invitation and whose user name is one of the given
+// case-folded email addresses.
 func (o *Organization) InvitedUsers(addresses ...string) iter.Seq[*directory.User] {
 	return func(yield func(*directory.User) bool) {
 		for _, address := range addresses {
@@ -38,20 +39,21 @@ func (o *Organization) InvitedUsers(addresses ...string) iter.Seq[*directory.Use
 	}
 }
 
-// DropInvitation ends a person's open invitation and nothing else: the person came, or is somebody else's affair.
+// DropInvitation removes a user's pending invitation but keeps the user. It is called when the user has accepted the
+// invitation or is now managed in another way.
 func (s *State) DropInvitation(o *Organization, user directory.ResourceID) {
 	Invitations.Delete(o, &directory.Invitation{User: user})
 }
 
-// RemoveInvited erases somebody who was invited and never came. Nobody asked for that, so an import may still add the person. heir is the user
-// who is about to take their place, or nil.
+// RemoveInvited erases an invited user who never signed in. Because the erasure was not requested, an import may still
+// add the person later. successor is the user who is about to replace the invited user, or nil.
 func (s *State) RemoveInvited(o *Organization, user, successor *directory.User) {
 	s.DeleteUser(o, user)
 	s.DeleteStaleCredentials(o, user.UserNameKey)
 	s.newErasure(o, user, successor).run()
 }
 
-// expireInvitation removes somebody who did not come in time, deleted or not.
+// expireInvitation erases the user of an expired invitation, even if that user has already been deleted.
 func (s *State) expireInvitation(o *Organization, invitation *directory.Invitation) {
 	if user, ok := o.User(invitation.User); ok {
 		s.RemoveInvited(o, user, nil)

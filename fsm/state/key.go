@@ -11,7 +11,8 @@ import (
 	"domicile/fsm/wire"
 )
 
-// Keys of the region itself come first.
+// Keys holds the API keys, setup links and one-time console links of the region and of all organizations. Region-level
+// keys sort first.
 var Keys = declareTable(table[*directory.Key]{
 	frame: frameKey, fields: record.Key,
 	order: func(a, b *directory.Key) bool {
@@ -23,17 +24,18 @@ var Keys = declareTable(table[*directory.Key]{
 	nothingToErase: "It names people by id.",
 })
 
-// KeyByHash finds a key of any organization and kind. The caller checks what it is good for and whether it has expired.
+// KeyByHash returns the key with the given hash, regardless of its organization and kind. The caller must check the
+// key's permissions and expiry.
 func (t *tables) KeyByHash(hash directory.Hash) (*directory.Key, bool) {
 	return Keys.getByHash(t, hash)
 }
 
-// Key finds a key of an organization by its id, or one of the region itself.
+// Key returns the organization's key with the given ID. An empty organization ID selects a region-level key.
 func (t *tables) Key(organization directory.OrganizationID, id directory.KeyID) (*directory.Key, bool) {
 	return Keys.get(t, &directory.Key{Organization: organization, ID: id})
 }
 
-// KeysOf iterates over the keys of an organization by id, or over those of the region itself.
+// KeysOf iterates over an organization's keys in ID order. An empty organization ID selects the region-level keys.
 func (t *tables) KeysOf(organization directory.OrganizationID) iter.Seq[*directory.Key] {
 	return tree.While(Keys.from(t, &directory.Key{Organization: organization}),
 		func(k *directory.Key) bool { return k.Organization == organization })
@@ -42,7 +44,8 @@ func (t *tables) KeysOf(organization directory.OrganizationID) iter.Seq[*directo
 // AllKeys iterates over the keys of the region and of all organizations.
 func (t *tables) AllKeys() iter.Seq[*directory.Key] { return Keys.all(t) }
 
-// KeyOfActor finds the key that an actor is: one of the organization, or of the region.
+// KeyOfActor returns the key that an actor string refers to. It looks for the key in the organization first, and then
+// in the region.
 func (t *tables) KeyOfActor(organization directory.OrganizationID, actor string) (*directory.Key, bool) {
 	id, ok := strings.CutPrefix(actor, directory.ActorKeyPrefix)
 	if !ok {
@@ -54,8 +57,9 @@ func (t *tables) KeyOfActor(organization directory.OrganizationID, actor string)
 	return t.Key("", directory.KeyID(id))
 }
 
-// CreatorsOf returns the actors that a key descends from, as in directory.KeyFields.Creators; the list is never empty. A key from below
-// level 10 knows only its own creator, so its list starts at the first key that no longer exists.
+// CreatorsOf returns the chain of actors that created a key, in the format of directory.KeyFields.Creators. The list is
+// never empty. A key created before level 10 records only its direct creator, so its chain can be traced back only as
+// far as the first key that no longer exists.
 func (t *tables) CreatorsOf(key *directory.Key) []string {
 	var chain []string
 	for len(key.Creators) == 0 {
@@ -69,8 +73,8 @@ func (t *tables) CreatorsOf(key *directory.Key) []string {
 	return slices.Concat(key.Creators, chain)
 }
 
-// KeyToRestore returns the fields with which a key of this view is created again in a ledger of the given level. They name its creators,
-// so that whoever restores it does not take their place.
+// KeyToRestore returns the fields for recreating a key from this view in a ledger at the given level. The fields
+// include the key's original creators, so that the caller who restores the key does not become its creator.
 func (t *tables) KeyToRestore(key *directory.Key, level uint64) directory.KeyFields {
 	fields := key.KeyFields
 	if level >= wire.TenthLevel {

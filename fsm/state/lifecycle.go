@@ -5,9 +5,9 @@ import (
 	"domicile/fsm/tree"
 )
 
-// RenamePlan is the effect of renaming every user to their primary e-mail address: who gets which name, and who cannot
-// because somebody keeps that name or got it before, in the order of AllUsers. The command RenameUsers does it where
-// nothing collides.
+// RenamePlan computes the effect of renaming every user to their primary email address, in the order of AllUsers. It
+// returns the renames and the collisions. A collision occurs if another user keeps the name or has already been
+// assigned it. The RenameUsers command applies the plan only if there are no collisions.
 func (o *Organization) RenamePlan() (renames []directory.Rename, collisions []directory.RenameCollision) {
 	claims := make(map[string]*directory.User)
 	for user := range o.AllUsers() {
@@ -29,7 +29,7 @@ func (o *Organization) RenamePlan() (renames []directory.Rename, collisions []di
 	return renames, collisions
 }
 
-// userKeepingName finds the user who has a name and would keep it, or nil.
+// userKeepingName returns the user who has the given name and would not be renamed, or nil.
 func (o *Organization) userKeepingName(name string) *directory.User {
 	holder, ok := o.UserByName(name)
 	if !ok {
@@ -41,8 +41,8 @@ func (o *Organization) userKeepingName(name string) *directory.User {
 	return holder
 }
 
-// RenameUsers replaces users by others that differ in their names only, all at once, so that one may get the name that
-// another one had.
+// RenameUsers replaces each user in old with the corresponding user in next, which must differ only in name. It renames
+// all users at once, so that one user can take over another user's previous name.
 func (o *Organization) RenameUsers(old, next []*directory.User) {
 	for _, user := range old {
 		tree.Delete(&o.usersByName, user)

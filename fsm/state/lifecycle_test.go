@@ -10,7 +10,7 @@ import (
 	"domicile/fsm/tree"
 )
 
-// addLifecycleData adds what happens to an organization: a staged change, two rows of the sync log, two deleted users.
+// addLifecycleData adds a staged change, two sync log rows and two deleted users.
 func addLifecycleData(s *State, o *Organization) {
 	StagedChanges.Put(o, &directory.StagedChange{ID: directory.ChangeID{1}, Organization: "acme", Expires: 7000, Parts: []directory.StagedPart{
 		{Add: []directory.Number{1, 2}, Remove: []directory.Number{3}}, {Remove: []directory.Number{4}},
@@ -101,7 +101,7 @@ func TestCheck_detectsInconsistentLifecycleData(t *testing.T) {
 	}
 }
 
-// Whatever is over leaves at its time, and what is not stays.
+// Staged changes and deleted users are removed when they expire, and not earlier.
 func TestBegin_sweepsStagedChangesAndDeletedUsers(t *testing.T) {
 	s, _ := newSampleState(t)
 	for _, c := range []struct {
@@ -120,8 +120,8 @@ func TestBegin_sweepsStagedChangesAndDeletedUsers(t *testing.T) {
 	}
 }
 
-// The sync log stays within its bounds whatever comes, is the same when it was restored in between, and forgets the oldest
-// first.
+// The sync log stays within its limits for rows of any size, is unchanged by a snapshot and restore, and drops the
+// oldest data first.
 func TestSyncLog_bounded(t *testing.T) {
 	s := New(testIdentity)
 	s.PutOrganization(&directory.Organization{ID: "acme"})
@@ -194,7 +194,8 @@ func TestPutDeleted_bounded(t *testing.T) {
 	}
 }
 
-// newOrganizationWithUsers makes an organization of users that are given as name and primary address.
+// newOrganizationWithUsers returns an organization with the given users. Each user is specified as a user name and a
+// primary email address.
 func newOrganizationWithUsers(list ...[2]string) *Organization {
 	o := New(testIdentity).newOrganization(&directory.Organization{ID: "acme"})
 	for i, p := range list {

@@ -7,23 +7,25 @@ import (
 	"domicile/fsm/tree"
 )
 
-// This file keeps the history of what was taken away from people, for 30 days. A loss has steps (directory.Taking), one for each command, and
-// a step has facts (directory.LossFact), one for each person. The history gives no access: restored.go does.
+// This file stores the history of access that users lost, for 30 days. A loss consists of steps (directory.Taking), one
+// per command, and each step has facts (directory.LossFact), one per user. The history itself grants no access. See
+// restored.go for access that is restored from it.
 
-// losses has the trees of this file, of restored.go and of guard.go.
+// losses holds an organization's loss history, restored memberships and count of recent losses.
 type losses struct {
 	all   tree.Of[*directory.Loss] // by seq
 	steps tree.Of[*directory.LossStep]
 	facts tree.Of[lossFact]
 
 	restored        tree.Of[restoredMembership] // by (user, group)
-	restoredByGroup tree.Of[groupMember]        // (group, user)
-	restoredGrants  int                         // grants that give back a team or a role
+	restoredByGroup tree.Of[groupMember]        // by (group, user)
+	restoredGrants  int                         // number of grants that restore a team or a role
 
 	guard
 }
 
-// lossFact is a directory.LossFact with its loss. It has no pointers: there may be many.
+// lossFact is a directory.LossFact together with the seq of its loss. It contains no pointers, because there may be very
+// many facts.
 type lossFact struct {
 	loss uint64
 	directory.LossFact
@@ -57,19 +59,19 @@ func lessLossFact(a, b lossFact) bool {
 // Losses iterates over the losses, newest first. Some may have expired.
 func (o *Organization) Losses() iter.Seq[*directory.Loss] { return o.losses.all.Backwards() }
 
-// Loss finds a loss by its seq.
+// Loss returns the loss with the given seq.
 func (o *Organization) Loss(seq uint64) (*directory.Loss, bool) {
 	return o.losses.all.Get(&directory.Loss{Seq: seq})
 }
 
-// OpenLoss finds the loss that an actor continues by taking something away now.
+// OpenLoss returns the ongoing loss to which a removal by actor at the given time belongs, if there is one.
 func (o *Organization) OpenLoss(now directory.Time, actor string) (*directory.Loss, bool) {
 	for loss := range o.Losses() {
 		if loss.IsContinuedBy(now, actor) {
 			return loss, true
 		}
 		if loss.IsClosed(now) {
-			break // those before it, too
+			break // all earlier losses are closed too
 		}
 	}
 	return nil, false
@@ -80,25 +82,26 @@ func (o *Organization) LossSteps(loss uint64) iter.Seq[*directory.LossStep] {
 	return tree.While(tree.From(o.losses.steps, &directory.LossStep{Loss: loss}), func(t *directory.LossStep) bool { return t.Loss == loss })
 }
 
-// LossStep finds a step of a loss. Before the sixth level no steps were kept.
+// LossStep returns a step of a loss. Steps were not stored before level 6.
 func (o *Organization) LossStep(loss uint64, number uint32) (*directory.LossStep, bool) {
 	return o.losses.steps.Get(&directory.LossStep{Loss: loss, Number: number})
 }
 
-// LossFacts iterates over the facts of a loss by user, from the first above n.
+// LossFacts iterates over the facts of a loss in user number order, starting at the first user whose number is greater
+// than n.
 func (o *Organization) LossFacts(loss uint64, n directory.Number) iter.Seq[directory.LossFact] {
 	return tree.MapWhile(tree.From(o.losses.facts, lossFact{loss, directory.LossFact{User: n + 1}}), func(row lossFact) (directory.LossFact, bool) { return row.LossFact, row.loss == loss })
 }
 
-// LossFactsOf iterates over the facts of a loss that are about one person.
+// LossFactsOf iterates over the facts of a loss that concern one user.
 func (o *Organization) LossFactsOf(loss uint64, user directory.Number) iter.Seq[directory.LossFact] {
 	return tree.While(o.LossFacts(loss, user-1), func(fact directory.LossFact) bool { return fact.User == user })
 }
 
-// PutLoss adds or replaces a loss. Lose adds its facts.
+// PutLoss adds or replaces a loss. Use AddLossFact to add its facts.
 func (o *Organization) PutLoss(loss *directory.Loss) { tree.Set(&o.losses.all, loss) }
 
-// UpdateLoss changes what is known of a loss, if it is still there.
+// UpdateLoss applies change to a copy of a loss and stores the copy. It does nothing if the loss no longer exists.
 func (o *Organization) UpdateLoss(seq uint64, change func(*directory.Loss)) {
 	if loss, ok := o.Loss(seq); ok {
 		next := *loss
@@ -107,14 +110,14 @@ func (o *Organization) UpdateLoss(seq uint64, change func(*directory.Loss)) {
 	}
 }
 
-// AddLossStep adds a step to a loss. Lose adds a fact for each of its people.
+// AddLossStep adds a step to a loss. The caller must then call AddLossFact for each affected user.
 func (o *Organization) AddLossStep(loss *directory.Loss, step *directory.LossStep, people int) {
 	loss.Steps++
 	step.Loss, step.Number, step.People = loss.Seq, loss.Steps, people
 	tree.Set(&o.losses.steps, step)
 }
 
-// AddLossFact adds a fact to a loss, and counts it there.
+// AddLossFact adds a fact to a loss and updates the loss's counters.
 func (o *Organization) AddLossFact(loss *directory.Loss, fact directory.LossFact) {
 	known := false
 	for range o.LossFactsOf(loss.Seq, fact.User) {
@@ -132,8 +135,8 @@ func (o *Organization) AddLossFact(loss *directory.Loss, fact directory.LossFact
 	}
 }
 
-// SweepLosses drops at most limit facts: those that have expired, and the oldest if there are too many. An expired loss goes once it has no
-// facts, and nothing that was restored from it is left.
+// SweepLosses drops up to limit facts that have expired or, if there are too many facts or steps, that are the oldest.
+// It deletes an expired loss once the loss has no facts and no restored access refers to it.
 func (o *Organization) SweepLosses(limit int, now directory.Time) {
 	for range limit {
 		oldest, ok := o.losses.facts.Min()
@@ -164,7 +167,7 @@ func (o *Organization) SweepLosses(limit int, now directory.Time) {
 	}
 }
 
-// dropFact drops a fact, and its step if that has no other facts.
+// dropFact removes a fact, and also its step if the step has no other facts.
 func (l *losses) dropFact(fact lossFact) {
 	tree.Delete(&l.facts, fact)
 	step, ok := l.steps.Get(&directory.LossStep{Loss: fact.loss, Number: fact.Step})

@@ -8,13 +8,14 @@ import (
 	"domicile/fsm/wire"
 )
 
-// This file has the snapshot formats of losses: a frame for each loss, and one more for the organization.
+// This file defines the snapshot format of losses: one frame per loss, and one frame per organization for restored
+// memberships and recent losses.
 
 // lossFrame is a loss with its facts, in order.
 type lossFrame struct {
 	directory.Loss
 	users, groups []directory.Number
-	stepNumbers   []uint32 // Taking of each fact
+	stepNumbers   []uint32 // step number of each fact
 	steps         []directory.LossStep
 }
 
@@ -27,7 +28,7 @@ func newLossFrame(o *Organization, loss *directory.Loss) *lossFrame {
 		frame.steps = append(frame.steps, *step)
 	}
 	if len(frame.steps) == 0 {
-		frame.stepNumbers = nil // an older release's bytes
+		frame.stepNumbers = nil // keeps the encoding identical to that of older releases
 	}
 	return frame
 }
@@ -68,7 +69,7 @@ func lossStepFields(f wire.Fields, t *directory.LossStep) {
 	wire.Text(f, &t.Role)
 }
 
-// addTo adds the loss that was read, with its facts.
+// addTo adds the decoded loss, with its steps and facts, to an organization.
 func (l *lossFrame) addTo(o *Organization) {
 	o.PutLoss(&l.Loss)
 	people := make(map[uint32]int)
@@ -87,7 +88,7 @@ func (l *lossFrame) addTo(o *Organization) {
 	}
 }
 
-// guardFrame has the restored memberships and the guard's count.
+// guardFrame holds an organization's restored memberships and recent losses.
 type guardFrame struct {
 	restored []restoredMembership
 	recent   []recentLoss

@@ -8,13 +8,13 @@ import (
 	"domicile/fsm/tree"
 )
 
-// groupMember is a membership as its group has it.
+// groupMember is a membership in the index by group.
 type groupMember struct{ group, member directory.Number }
 
-// memberGroup is a membership as its member has it.
+// memberGroup is a membership in the index by member.
 type memberGroup struct {
 	member, group directory.Number
-	since         uint32 // Unix seconds; 0: before the fourth level
+	since         uint32 // Unix seconds; 0 if added before level 4
 }
 
 func lessGroupMember(x, y groupMember) bool {
@@ -25,12 +25,12 @@ func lessMemberGroup(x, y memberGroup) bool {
 	return x.member < y.member || x.member == y.member && x.group < y.group
 }
 
-// MembersOf iterates over the numbers of a group's direct members, users and groups alike, in their creation order.
+// MembersOf iterates over the numbers of a group's direct members, both users and groups, in creation order.
 func (o *Organization) MembersOf(group directory.Number) iter.Seq[directory.Number] {
 	return o.MembersAfter(group, 0)
 }
 
-// Members returns the same at once, which is faster for large groups.
+// Members is like MembersOf but returns a slice, which is faster for large groups.
 func (o *Organization) Members(group directory.Number) (members []directory.Number) {
 	for p := range tree.From(o.members, groupMember{group, 1}) {
 		if p.group != group {
@@ -41,7 +41,7 @@ func (o *Organization) Members(group directory.Number) (members []directory.Numb
 	return members
 }
 
-// MembersAfter is MembersOf from the first number above n.
+// MembersAfter is like MembersOf but starts at the first number greater than n.
 func (o *Organization) MembersAfter(group, n directory.Number) iter.Seq[directory.Number] {
 	return func(yield func(directory.Number) bool) {
 		for p := range tree.From(o.members, groupMember{group, n + 1}) {
@@ -63,7 +63,7 @@ func (o *Organization) GroupsOf(member directory.Number) iter.Seq[directory.Numb
 	}
 }
 
-// MembershipsOf is GroupsOf with the groups themselves, and after them those in which the membership was restored.
+// MembershipsOf is like GroupsOf but yields memberships that include the group records. Restored memberships come last.
 func (o *Organization) MembershipsOf(member directory.Number) iter.Seq[directory.Membership] {
 	return func(yield func(directory.Membership) bool) {
 		for row := range tree.From(o.memberGroups, memberGroup{member: member}) {
@@ -98,7 +98,8 @@ func (o *Organization) MembersUpTo(group directory.Number, limit int) int {
 	return n
 }
 
-// AddMember makes member a direct member of group since a second, and reports whether it was not. A restored membership has done its work.
+// AddMember adds member to group and reports whether the membership is new. since is the start of the membership in
+// Unix seconds. A restored membership in the same group is no longer needed and is removed.
 func (o *Organization) AddMember(group, member directory.Number, since uint32) bool {
 	joins := o.canRecordAsJoined(group, member)
 	if !joins && !o.IsMember(group, member) {
@@ -117,7 +118,7 @@ func (o *Organization) AddMember(group, member directory.Number, since uint32) b
 	return true
 }
 
-// RemoveMember undoes AddMember and reports whether there was something to undo.
+// RemoveMember removes member from group and reports whether it was a member.
 func (o *Organization) RemoveMember(group, member directory.Number) bool {
 	if !o.IsMember(group, member) {
 		return false

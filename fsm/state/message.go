@@ -16,7 +16,8 @@ var (
 		maxRecords: directory.MaxMessages,
 		onErase:    eraseMessages,
 	})
-	// messagesByRecipient leaves out notices about the root user and break-glass addresses. They warn of a takeover, so no erasure may stop them.
+	// messagesByRecipient indexes the emails that an erasure deletes. It omits notices about the root user and
+	// break-glass addresses, because they warn of an account takeover and an erasure must not suppress them.
 	messagesByRecipient = &index[*directory.Message]{
 		filter: func(m *directory.Message) bool {
 			return m.Kind == directory.MessageSetup || m.Kind == directory.MessageCredentials || m.Kind == directory.MessageUserEmailChanged
@@ -34,7 +35,7 @@ func lessMessage(a, b *directory.Message) bool {
 	return a.Seq < b.Seq || a.Seq == b.Seq && a.Ordinal < b.Ordinal
 }
 
-// eraseMessages drops the emails that wait for delivery to a person.
+// eraseMessages deletes the undelivered emails to an erased person.
 func eraseMessages(t *table[*directory.Message], e *erasure) {
 	if !e.isFullErasure() {
 		return
@@ -48,13 +49,14 @@ func eraseMessages(t *table[*directory.Message], e *erasure) {
 	}
 }
 
-// Messages iterates over what waits for delivery, oldest first.
+// Messages iterates over the undelivered outbox messages, oldest first.
 func (t *tables) Messages() iter.Seq[*directory.Message] { return messages.all(t) }
 
-// MessageCount counts what waits for delivery.
+// MessageCount returns the number of undelivered outbox messages.
 func (t *tables) MessageCount() int { return messages.Count(t) }
 
-// AddMessage appends a message: it is of the newest command, and of now. Where too many wait the oldest is dropped.
+// AddMessage appends a message to the outbox, with the current seq and time. If the outbox is full, it drops the oldest
+// message.
 func (s *State) AddMessage(message directory.Message) {
 	message.Seq, message.Ordinal, message.At = s.seq, 0, s.at
 	if newest, ok := messages.last(s); ok && newest.Seq == s.seq {
@@ -66,18 +68,20 @@ func (s *State) AddMessage(message directory.Message) {
 	}
 }
 
-// AckMessage removes a message and reports whether it was there.
+// AckMessage removes a message from the outbox and reports whether it existed.
 func (s *State) AckMessage(id directory.MessageID) bool {
 	_, had := messages.Delete(s, &directory.Message{Seq: id.Seq, Ordinal: id.Ordinal})
 	return had
 }
 
-// dropOrganizationMessages drops an organization's messages. What its applications are owed stays: its people are signed out there, too.
+// dropOrganizationMessages deletes an organization's outbox messages. It keeps logout messages, so that the
+// organization's users are still signed out of applications.
 func (s *State) dropOrganizationMessages(id directory.OrganizationID) {
 	messages.deleteFunc(s, func(m *directory.Message) bool { return m.Organization == id && m.Kind != directory.MessageLogout })
 }
 
-// sweepMessages drops what waited for too long. It leaves the newest command's, so that a message's position is used once.
+// sweepMessages deletes expired messages. It keeps the messages of the latest command, so that no message position is
+// reused.
 func (s *State) sweepMessages() {
 	for range maxSweep {
 		message, ok := messages.first(s)

@@ -10,9 +10,9 @@ import (
 	"domicile/fsm/tree"
 )
 
-// Both tables name organizations that are not in this cluster, so they declare no owner.
+// These tables refer to organizations that may not be in this cluster, so they do not set the organization function.
 var (
-	// Moves has the latest move of each organization.
+	// Moves holds the latest move of each organization.
 	Moves = declareTable(table[*directory.Move]{
 		frame: frameMove, fields: record.Move,
 		order:   func(a, b *directory.Move) bool { return a.Organization < b.Organization },
@@ -26,7 +26,7 @@ var (
 
 		nothingToErase: "It has names of organizations and clusters.",
 	})
-	// ArchiveParts wait for the command that makes an organization of them.
+	// ArchiveParts holds uploaded parts of archives until a command creates an organization from them.
 	ArchiveParts = declareTable(table[*directory.ArchivePart]{
 		frame: frameArchivePart, fields: record.ArchivePart,
 		order: func(a, b *directory.ArchivePart) bool {
@@ -39,11 +39,11 @@ var (
 	})
 )
 
-var noMove = new(directory.Move) // never changes
+var noMove = new(directory.Move) // must not be modified
 
-// Move returns the latest move of an organization; it is never nil.
+// Move returns the latest move of an organization, or a zero Move if there is none.
 func (t *tables) Move(id directory.OrganizationID) *directory.Move {
-	if Moves.Count(t) > 0 { // every command asks
+	if Moves.Count(t) > 0 { // fast path, because every command calls Move
 		if move, ok := Moves.get(t, &directory.Move{Organization: id}); ok {
 			return move
 		}
@@ -51,12 +51,14 @@ func (t *tables) Move(id directory.OrganizationID) *directory.Move {
 	return noMove
 }
 
-// FrozenCount counts the organizations that take no writes because they are being moved.
+// FrozenCount returns the number of organizations that reject writes because they are being moved.
 func (t *tables) FrozenCount() int {
 	return countIf(Moves.all(t), func(m *directory.Move) bool { return m.State == directory.MoveFrozen })
 }
 
-// MovedOrganization finds an organization that has left by its id, slug, domain or connection, unless one that is here has that name.
+// MovedOrganization returns the latest move of an organization that left this cluster. name may be the organization's
+// ID or slug, one of its domains, or the ID of one of its connections. It finds nothing if name is the ID, slug or
+// domain of an organization in this cluster.
 func (t *tables) MovedOrganization(name string) (last *directory.Move, found bool) {
 	_, id := t.Organization(directory.OrganizationID(name))
 	_, slug := t.OrganizationBySlug(name)
@@ -74,7 +76,8 @@ func (t *tables) MovedOrganization(name string) (last *directory.Move, found boo
 	return last, last != nil
 }
 
-// MovedOrganizationByReferenceID finds an organization that had a reference id when it left.
+// MovedOrganizationByReferenceID returns the move of an organization that had the given reference ID when it left this
+// cluster.
 func (t *tables) MovedOrganizationByReferenceID(id string) (*directory.Move, bool) {
 	for m := range Moves.all(t) {
 		if id != "" && m.ReferenceID == id && m.State == directory.MoveLeft {
@@ -84,7 +87,8 @@ func (t *tables) MovedOrganizationByReferenceID(id string) (*directory.Move, boo
 	return nil, false
 }
 
-// RemoveMovedOrganization removes an organization that is elsewhere now. Its API keys and webhooks stay, so that its applications learn where it is.
+// RemoveMovedOrganization removes an organization that has moved to another cluster. It keeps the organization's API
+// keys and unpaused webhooks, so that its applications can learn the new location.
 func (s *State) RemoveMovedOrganization(o *Organization, move *directory.Move) {
 	keys, webhooks := slices.Collect(s.KeysOf(o.record.ID)), slices.Collect(s.WebhooksOf(o.record.ID))
 	s.DeleteOrganization(o)
@@ -102,7 +106,7 @@ func (s *State) RemoveMovedOrganization(o *Organization, move *directory.Move) {
 	}
 }
 
-// deleteFromRegionTables removes what the tables of the region have of an organization.
+// deleteFromRegionTables removes an organization's records from the region's tables.
 func (s *State) deleteFromRegionTables(id directory.OrganizationID) {
 	for t := range tablesIn(regionParts) {
 		t.deleteOrganization(s, id)
@@ -110,17 +114,17 @@ func (s *State) deleteFromRegionTables(id directory.OrganizationID) {
 	Moves.Delete(s, &directory.Move{Organization: id})
 }
 
-// Part finds a part of an organization's archive.
+// Part returns an uploaded part of an organization's archive.
 func (t *tables) Part(organization directory.OrganizationID, id directory.PartID) (*directory.ArchivePart, bool) {
 	return ArchiveParts.get(t, &directory.ArchivePart{Organization: organization, ID: id})
 }
 
-// PartsOf iterates over the parts that wait for an organization.
+// PartsOf iterates over the uploaded parts of an organization's archive.
 func (t *tables) PartsOf(id directory.OrganizationID) iter.Seq[*directory.ArchivePart] {
 	return tree.While(ArchiveParts.from(t, &directory.ArchivePart{Organization: id}), func(p *directory.ArchivePart) bool { return p.Organization == id })
 }
 
-// PendingArchiveBytes is the size of all parts that wait.
+// PendingArchiveBytes returns the total size of all uploaded archive parts.
 func (t *tables) PendingArchiveBytes() (size int) {
 	for part := range ArchiveParts.all(t) {
 		size += len(part.Content)
@@ -128,7 +132,7 @@ func (t *tables) PendingArchiveBytes() (size int) {
 	return size
 }
 
-// DropParts discards the parts that wait for an organization.
+// DropParts discards the uploaded parts of an organization's archive.
 func (s *State) DropParts(id directory.OrganizationID) {
 	ArchiveParts.deleteAll(s, s.PartsOf(id))
 }

@@ -6,7 +6,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// NameByEmail returns the name of the person with a folded address, or "" if no person there has a name.
+// NameByEmail returns the personal name of a user with the given case-folded email address, or "" if no such user has a
+// name.
 func (o *Organization) NameByEmail(address string) string {
 	for user := range o.UsersByEmail(address) {
 		if name := user.PersonalName(); name != "" {
@@ -16,8 +17,8 @@ func (o *Organization) NameByEmail(address string) string {
 	return ""
 }
 
-// UserByActor returns the person whom invitations and the audit log name as who did something; nobody for the operator, for programs, and for
-// somebody who is not there any more.
+// UserByActor returns the user that an actor string in an invitation or the audit log refers to. It reports false if
+// the actor is the operator, a program or a user who no longer exists.
 func (o *Organization) UserByActor(actor string) (*directory.User, bool) {
 	id, isUser := strings.CutPrefix(actor, "user:")
 	if !isUser {
@@ -26,7 +27,7 @@ func (o *Organization) UserByActor(actor string) (*directory.User, bool) {
 	return o.User(directory.ResourceID(id))
 }
 
-// TeamName returns what people call a team; empty where there is none.
+// TeamName returns the display name of a team, or "" if the team does not exist.
 func (o *Organization) TeamName(id directory.TeamID) string {
 	if team, ok := o.StoredTeam(id); ok {
 		return team.Name

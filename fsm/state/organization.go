@@ -9,10 +9,11 @@ import (
 	"domicile/fsm/tree"
 )
 
-// Organization is one organization's part of a view: its people, groups, memberships, tokens, connections and links.
+// Organization holds one organization's data in a view, such as its users, groups, memberships, tokens, connections and
+// identity links.
 type Organization struct {
 	record *directory.Organization
-	next   directory.Number // the next number to give out
+	next   directory.Number // next user or group number to allocate
 
 	users              tree.Records[directory.User]
 	usersByName        tree.Of[*directory.User] // by userName key
@@ -21,22 +22,22 @@ type Organization struct {
 	groups             tree.Records[directory.Group]
 	groupsByName       tree.Of[*directory.Group] // by (displayName key, number)
 	groupsByExternalID tree.Of[*directory.Group]
-	members            tree.Of[groupMember] // (group, member)
-	memberGroups       tree.Of[memberGroup] // (member, group)
+	members            tree.Of[groupMember] // by (group, member)
+	memberGroups       tree.Of[memberGroup] // by (member, group)
 
-	sets           recordSets  // of tables
-	parentSets     *recordSets // of the region: what is found from there; for writing only
-	schemasVersion uint64      // newest seq at which a schema was put or deleted
+	sets           recordSets  // the organization's records of each table
+	parentSets     *recordSets // the region's sets, which hold the region-wide indexes; used only for writing
+	schemasVersion uint64      // seq of the last command that wrote or deleted a schema
 
 	audit  auditLog
 	sync   syncLog
 	access access
-	names  tree.SearchIndex    // of users, by number
-	sorted tree.Of[sortedName] // users
+	names  tree.SearchIndex    // searchable names of users, by number
+	sorted tree.Of[sortedName] // users in name order
 	losses losses
 	feed   feed
 	events
-	changes *Changes // what the present command touches; nil: nobody asks
+	changes *Changes // changes made by the current command; nil if they are not tracked
 }
 
 type emailRow struct {
@@ -82,10 +83,10 @@ func (s *State) newOrganization(org *directory.Organization) *Organization {
 // Record returns the organization's own record.
 func (o *Organization) Record() *directory.Organization { return o.record }
 
-// Size counts its users, groups and memberships.
+// Size returns the total number of users, groups and memberships in the organization.
 func (o *Organization) Size() int { return o.users.Len() + o.groups.Len() + o.members.Len() }
 
-// RootUser finds the organization's root user, who is there from the first sign-in on.
+// RootUser returns the organization's root user, which is created at its first sign-in.
 func (o *Organization) RootUser() (*directory.User, bool) {
 	for user := range o.users.At(directory.SourceRoot, 0) {
 		return user, true
@@ -93,22 +94,22 @@ func (o *Organization) RootUser() (*directory.User, bool) {
 	return nil, false
 }
 
-// User finds a user by id.
+// User returns the user with the given ID.
 func (o *Organization) User(id directory.ResourceID) (*directory.User, bool) {
 	return o.users.ByID(id)
 }
 
-// UserByNumber finds a user by number.
+// UserByNumber returns the user with the given number.
 func (o *Organization) UserByNumber(n directory.Number) (*directory.User, bool) {
 	return o.users.ByNumber(n)
 }
 
-// UserByName finds a user by the folded userName.
+// UserByName returns the user with the given case-folded userName.
 func (o *Organization) UserByName(key string) (*directory.User, bool) {
 	return o.usersByName.Get(&directory.User{UserNameKey: key})
 }
 
-// UsersByNamePrefix iterates over the users whose folded userName starts with prefix, in the name's byte order.
+// UsersByNamePrefix iterates over the users whose case-folded userName starts with prefix, in byte order of the names.
 func (o *Organization) UsersByNamePrefix(prefix string) iter.Seq[*directory.User] {
 	return tree.While(tree.From(o.usersByName, &directory.User{UserNameKey: prefix}),
 		func(u *directory.User) bool { return strings.HasPrefix(u.UserNameKey, prefix) })
@@ -120,49 +121,50 @@ func (o *Organization) UsersByExternalID(id string) iter.Seq[*directory.User] {
 		func(u *directory.User) bool { return u.ExternalID == id })
 }
 
-// UsersByEmail iterates over the users that have the folded address among theirs, in creation order.
+// UsersByEmail iterates over the users who have the given case-folded email address, in creation order.
 func (o *Organization) UsersByEmail(email string) iter.Seq[*directory.User] {
 	return tree.MapWhile(tree.From(o.usersByEmail, emailRow{email, &directory.User{}}), func(row emailRow) (*directory.User, bool) { return row.user, row.email == email })
 }
 
-// Users iterates over the users of one source in creation order, from position index, counted from 0.
+// Users iterates over the users from one source in creation order, starting at the zero-based position index.
 func (o *Organization) Users(source directory.Source, index int) iter.Seq[*directory.User] {
 	return o.users.At(source, index)
 }
 
-// UsersAfter iterates over the users of one source in creation order, from the first number above n.
+// UsersAfter iterates over the users from one source in creation order, starting at the first number greater than n.
 func (o *Organization) UsersAfter(source directory.Source, n directory.Number) iter.Seq[*directory.User] {
 	return o.users.After(source, n)
 }
 
-// UserCount counts the users of one source.
+// UserCount returns the number of users from one source.
 func (o *Organization) UserCount(source directory.Source) int { return o.users.Count(source) }
 
 // AllUsers iterates over the users of every source, by source and then in creation order.
 func (o *Organization) AllUsers() iter.Seq[*directory.User] { return o.users.All() }
 
-// Group finds a group by id.
+// Group returns the group with the given ID.
 func (o *Organization) Group(id directory.ResourceID) (*directory.Group, bool) {
 	return o.groups.ByID(id)
 }
 
-// GroupByNumber finds a group by number.
+// GroupByNumber returns the group with the given number.
 func (o *Organization) GroupByNumber(n directory.Number) (*directory.Group, bool) {
 	return o.groups.ByNumber(n)
 }
 
-// GroupsByName iterates over the groups with a folded displayName, in creation order.
+// GroupsByName iterates over the groups with the given case-folded displayName, in creation order.
 func (o *Organization) GroupsByName(key string) iter.Seq[*directory.Group] {
 	return tree.While(tree.From(o.groupsByName, &directory.Group{DisplayNameKey: key}),
 		func(g *directory.Group) bool { return g.DisplayNameKey == key })
 }
 
-// GroupsFromName iterates over the groups by name, from the first whose folded displayName is not before key.
+// GroupsFromName iterates over the groups in name order, starting at the case-folded displayName key.
 func (o *Organization) GroupsFromName(key string) iter.Seq[*directory.Group] {
 	return tree.From(o.groupsByName, &directory.Group{DisplayNameKey: key})
 }
 
-// GroupsByNamePrefix iterates over the groups whose folded displayName starts with prefix, in the name's byte order.
+// GroupsByNamePrefix iterates over the groups whose case-folded displayName starts with prefix, in byte order of the
+// names.
 func (o *Organization) GroupsByNamePrefix(prefix string) iter.Seq[*directory.Group] {
 	return tree.While(tree.From(o.groupsByName, &directory.Group{DisplayNameKey: prefix}),
 		func(g *directory.Group) bool { return strings.HasPrefix(g.DisplayNameKey, prefix) })
@@ -174,23 +176,23 @@ func (o *Organization) GroupsByExternalID(id string) iter.Seq[*directory.Group] 
 		func(g *directory.Group) bool { return g.ExternalID == id })
 }
 
-// Groups iterates over the groups of one source in creation order, from position index, counted from 0.
+// Groups iterates over the groups from one source in creation order, starting at the zero-based position index.
 func (o *Organization) Groups(source directory.Source, index int) iter.Seq[*directory.Group] {
 	return o.groups.At(source, index)
 }
 
-// GroupsAfter iterates over the groups of one source in creation order, from the first number above n.
+// GroupsAfter iterates over the groups from one source in creation order, starting at the first number greater than n.
 func (o *Organization) GroupsAfter(source directory.Source, n directory.Number) iter.Seq[*directory.Group] {
 	return o.groups.After(source, n)
 }
 
-// GroupCount counts the groups of one source.
+// GroupCount returns the number of groups from one source.
 func (o *Organization) GroupCount(source directory.Source) int { return o.groups.Count(source) }
 
 // AllGroups iterates over the groups of every source, by source and then in creation order.
 func (o *Organization) AllGroups() iter.Seq[*directory.Group] { return o.groups.All() }
 
-// Number finds the number of a user or group by id.
+// Number returns the number of the user or group with the given ID.
 func (o *Organization) Number(id directory.ResourceID) (directory.Number, bool) {
 	if u, ok := o.User(id); ok {
 		return u.Number, true
@@ -201,7 +203,8 @@ func (o *Organization) Number(id directory.ResourceID) (directory.Number, bool) 
 	return 0, false
 }
 
-// Numbers finds the numbers of users and groups by their ids, in the same order, and returns the ids that there are not.
+// Numbers returns the numbers of the users and groups with the given IDs, in the same order. It also returns the IDs
+// that were not found.
 func (o *Organization) Numbers(ids []directory.ResourceID) (numbers []directory.Number, unknown []directory.ResourceID) {
 	for len(ids) > 0 {
 		found := o.users.LookupRun(ids)
@@ -216,7 +219,8 @@ func (o *Organization) Numbers(ids []directory.ResourceID) (numbers []directory.
 	return numbers, unknown
 }
 
-// FilterExisting returns those of many numbers, which ascend, that are of users and groups.
+// FilterExisting returns the numbers that belong to existing users and groups. numbers must be sorted in ascending
+// order.
 func (o *Organization) FilterExisting(numbers []directory.Number) []directory.Number {
 	var existing []directory.Number
 	for source := directory.SourceSCIM; source <= directory.SourceJIT; source++ {
@@ -226,7 +230,8 @@ func (o *Organization) FilterExisting(numbers []directory.Number) []directory.Nu
 	return existing
 }
 
-// FilterProvisioned returns those of many numbers, which ascend, that are of people who are active and for whom the identity provider's groups count.
+// FilterProvisioned returns the numbers that belong to active users to whom the identity provider's groups apply.
+// numbers must be sorted in ascending order.
 func (o *Organization) FilterProvisioned(numbers []directory.Number) (provisioned []directory.Number) {
 	for source := directory.SourceSCIM; source <= directory.SourceJIT; source++ {
 		if o.access.rules.GroupsApplyTo(&directory.User{Source: source}) {

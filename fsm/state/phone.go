@@ -13,7 +13,7 @@ var phones = declareTable(table[*directory.Phone]{
 	},
 })
 
-// Phone returns what somebody did about their telephone number; it is never nil.
+// Phone returns the phone numbers that a user has set or confirmed. It returns an empty record if there are none.
 func (o *Organization) Phone(user directory.Number) *directory.Phone {
 	key := &directory.Phone{User: user}
 	if phone, ok := phones.get(o, key); ok {
@@ -22,7 +22,7 @@ func (o *Organization) Phone(user directory.Number) *directory.Phone {
 	return key
 }
 
-// StoredPhone is Phone, but nil where they did nothing.
+// StoredPhone is like Phone but returns nil if the user has not set or confirmed a phone number.
 func (o *Organization) StoredPhone(user directory.Number) *directory.Phone {
 	if phones.Count(o) == 0 {
 		return nil
@@ -31,12 +31,12 @@ func (o *Organization) StoredPhone(user directory.Number) *directory.Phone {
 	return phone
 }
 
-// PhoneNumber returns a person's telephone number.
+// PhoneNumber returns a user's effective phone number under the organization's policy.
 func (o *Organization) PhoneNumber(user *directory.User) directory.PhoneNumber {
 	return directory.PhoneNumberOf(user, o.Phone(user.Number), o.record.Phone)
 }
 
-// PutPhone replaces what somebody did about their telephone number.
+// PutPhone replaces the phone numbers that a user has set or confirmed. An empty record is deleted.
 func (o *Organization) PutPhone(phone *directory.Phone) {
 	o.touchPerson(phone.User)
 	if phone.Own == "" && len(phone.Confirmed) == 0 {

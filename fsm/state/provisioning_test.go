@@ -8,7 +8,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// addProvisioningData adds what an IdP's connection needs: settings, a client, a token of each kind, a schema.
+// addProvisioningData adds the data that SCIM provisioning needs: region settings, an OAuth client, a token of each
+// kind and a schema.
 func addProvisioningData(s *State, o *Organization) {
 	s.PutSettings(&directory.Settings{
 		SettingsFields: directory.SettingsFields{Plans: []directory.Plan{{Name: "basic", SignIn: true}, {Name: "full", SCIM: true}}, DefaultPlan: "basic", NewSCIM: directory.SCIMRequested, SCIMWithoutSignIn: true, RequestRate: -5}, Modified: 900, Version: 1,

@@ -6,16 +6,16 @@ import (
 	"domicile/fsm/directory"
 )
 
-// Recipient is an application, key or webhook with a list of attributes.
+// Recipient is an application, API key or webhook that receives user attributes.
 type Recipient struct {
 	Kind        string // "application", "key" or "webhook"
 	Name        string
 	Attributes  []string
-	FollowsFeed bool           // it may keep a copy by the feed
-	Expires     directory.Time // 0: never
+	FollowsFeed bool           // whether it can keep a copy of the data by following the feed
+	Expires     directory.Time // 0 if it never expires
 }
 
-// Recipients lists those that get attributes of an organization's people.
+// Recipients returns the applications, API keys and webhooks that receive attributes of an organization's users.
 func (t *tables) Recipients(id directory.OrganizationID) []Recipient {
 	var all []Recipient
 	for a := range t.Applications() {

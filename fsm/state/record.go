@@ -9,7 +9,8 @@ import (
 	"domicile/fsm/wire"
 )
 
-// A record's bytes in a snapshot. Like commands, they may only be appended to.
+// The functions in this file define how records are encoded in snapshots. As with commands, new fields may only be
+// appended.
 
 func organizationFields(f wire.Fields, d *Organization) {
 	o := d.record
@@ -54,7 +55,8 @@ func organizationFields(f wire.Fields, d *Organization) {
 	})
 }
 
-// groupFields copies the texts that it reads, because those of the frame share memory with the list of members, which may be long.
+// groupFields reads or writes a group. When reading, it clones the strings, because they would otherwise keep the whole
+// frame in memory, including a potentially long member list.
 func groupFields(f wire.Fields, g *groupFrame) {
 	wire.Text(f, &g.ID)
 	wire.Uint(f, &g.Number)
@@ -83,7 +85,7 @@ func groupFields(f wire.Fields, g *groupFrame) {
 type groupFrame struct {
 	directory.Group
 	members []directory.Number
-	since   []uint32 // of each member; nil: none is known
+	since   []uint32 // start of each membership in Unix seconds; nil if all are unknown
 }
 
 func newGroupFrame(o *Organization, group *directory.Group) *groupFrame {

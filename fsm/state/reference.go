@@ -7,7 +7,8 @@ import (
 	"domicile/fsm/record"
 )
 
-// references stay while a user is deleted or a team is gone, because both may come back.
+// references holds the reference IDs of users and teams. A reference ID is kept after its user or team is deleted,
+// because both can be restored.
 var (
 	references = declareTable(table[*directory.Reference]{
 		frame: frameReference, fields: record.Reference,
@@ -20,12 +21,13 @@ var (
 	}}
 )
 
-// OrganizationByReferenceID finds an organization by the SaaS's own id.
+// OrganizationByReferenceID returns the organization with the given reference ID, which is its ID in the SaaS
+// application.
 func (t *tables) OrganizationByReferenceID(id string) (*Organization, bool) {
 	return t.lookupOrganization(t.referenceIDs, id)
 }
 
-// ReferenceID returns the SaaS's own id of a user or team; empty: it has none.
+// ReferenceID returns the ID that a user or team has in the SaaS application, or "" if it has none.
 func (o *Organization) ReferenceID(kind directory.ReferenceKind, id string) string {
 	if references.Count(o) == 0 {
 		return ""
@@ -36,7 +38,7 @@ func (o *Organization) ReferenceID(kind directory.ReferenceKind, id string) stri
 	return ""
 }
 
-// ByReferenceID finds the id of a user or team by the SaaS's own. It may be that of a deleted user, or of a team that is gone.
+// ByReferenceID returns the ID of the user or team with the given reference ID. The user or team may have been deleted.
 func (o *Organization) ByReferenceID(kind directory.ReferenceKind, value string) (id string, ok bool) {
 	found, ok := references.byIndex(o, referencesByValue).Get(&directory.Reference{Kind: kind, Value: value})
 	if !ok {
@@ -45,7 +47,7 @@ func (o *Organization) ByReferenceID(kind directory.ReferenceKind, value string)
 	return found.ID, true
 }
 
-// HasUserOrTeam reports whether a user or team is there now.
+// HasUserOrTeam reports whether the user or team with the given ID currently exists.
 func (o *Organization) HasUserOrTeam(kind directory.ReferenceKind, id string) bool {
 	if kind == directory.ReferenceTeam {
 		return o.CurrentTeam(directory.TeamID(id)).Exists
@@ -54,7 +56,8 @@ func (o *Organization) HasUserOrTeam(kind directory.ReferenceKind, id string) bo
 	return exists && kind == directory.ReferenceUser
 }
 
-// PutReference sets or removes a reference id. If another user or team has it, that one has none afterwards.
+// PutReference sets a reference ID, or removes it if r.Value is empty. If another user or team has the same reference
+// ID, it is removed from that user or team.
 func (o *Organization) PutReference(r directory.Reference) {
 	if holder, held := o.ByReferenceID(r.Kind, r.Value); held && holder != r.ID {
 		o.PutReference(directory.Reference{Kind: r.Kind, ID: holder})
@@ -71,7 +74,7 @@ func (o *Organization) PutReference(r directory.Reference) {
 	}
 }
 
-// TrimReferences forgets the reference ids of teams that are gone, once they are many.
+// TrimReferences deletes the reference IDs of teams that no longer exist, once too many have accumulated.
 func (o *Organization) TrimReferences() {
 	if references.Count(o) <= o.users.Len()+DeletedUsers.Count(o)+o.groups.Len()+o.StoredTeamCount()+directory.MaxTeams {
 		return
@@ -83,7 +86,7 @@ func (o *Organization) TrimReferences() {
 	}
 }
 
-// eraseReference drops the reference id of an erased user. The events of this command still carry it.
+// eraseReference deletes the reference ID of an erased user. The events of the current command still include it.
 func eraseReference(t *table[*directory.Reference], e *erasure) {
 	o := e.organization
 	if old, had := t.Delete(o, &directory.Reference{Kind: directory.ReferenceUser, ID: string(e.user.ID)}); had && o.changes != nil {

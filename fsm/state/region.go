@@ -7,41 +7,43 @@ import (
 	"domicile/fsm/record"
 )
 
-// Settings returns the region's settings, never nil.
+// Settings returns the region's settings. The result is never nil.
 func (t *tables) Settings() *directory.Settings { return t.settings }
 
 // PutSettings replaces the region's settings.
 func (s *State) PutSettings(settings *directory.Settings) { s.settings = settings }
 
-// Backup returns the newest backup of the region, never nil.
+// Backup returns the record of the region's latest backup. The result is never nil.
 func (t *tables) Backup() *directory.Backup { return t.backup }
 
-// PutBackup replaces it.
+// PutBackup replaces the record of the region's latest backup.
 func (s *State) PutBackup(backup *directory.Backup) { s.backup = backup }
 
-// Founded returns when the ledger was bootstrapped, or 0 if that was before level 9. It never changes, and a restore keeps it. So it
-// distinguishes two ledgers with the same cluster id, such as a lost one and the empty one that its nodes bootstrapped afterwards.
+// Founded returns the time when the ledger was bootstrapped, or 0 if that was before level 9. The time never changes,
+// even across a restore. It therefore distinguishes two ledgers with the same cluster ID, such as a lost ledger and the
+// empty one that its nodes bootstrapped afterward.
 func (t *tables) Founded() directory.Time { return t.founded }
 
 // SetFounded records when the ledger was bootstrapped.
 func (s *State) SetFounded(at directory.Time) { s.founded = at }
 
-// QuietSince is when the region was restored, if nobody has said since that it is the real one: until then it sends nothing to anybody.
-// 0: it is not quiet.
+// QuietSince returns the time when the region entered quiet mode, or 0 if it is not in quiet mode. A restored region
+// stays in quiet mode and sends nothing until an operator confirms that it is the real region.
 func (t *tables) QuietSince() directory.Time { return t.quiet }
 
-// WithQuiet returns the view as that of a region which was restored at a time, or with 0 as that of one which is not quiet. Backups and
-// digests are of the latter: a region that was restored whole has the digest of the lost one.
+// WithQuiet returns a copy of the view that has been in quiet mode since the given time. If since is 0, the copy is not
+// in quiet mode. Backups and digests use WithQuiet(0), so that a fully restored region has the same digest as the
+// original.
 func (v *View) WithQuiet(since directory.Time) *View {
 	clone := *v
 	clone.quiet = since
 	return &clone
 }
 
-// EndQuiet lets the region send again.
+// EndQuiet ends quiet mode, so that the region resumes sending.
 func (s *State) EndQuiet() { s.quiet = 0 }
 
-// DropMessages removes everything that waits for delivery, and returns how much that was.
+// DropMessages empties the outbox and returns the number of dropped messages.
 func (s *State) DropMessages() int {
 	dropped := messages.Count(s)
 	s.sets[frameMessage] = nil
@@ -55,21 +57,22 @@ var knownNodes = declareTable(table[*directory.KnownNode]{
 	nothingToErase: "It has the names of nodes.",
 })
 
-// KnownNode finds a node that is or was a member of the region, by its name.
+// KnownNode returns the current or former node of the region with the given name.
 func (t *tables) KnownNode(name string) (*directory.KnownNode, bool) {
 	return knownNodes.get(t, &directory.KnownNode{Name: name})
 }
 
-// KnownNodes iterates over all of them, by name.
+// KnownNodes iterates over the region's current and former nodes in name order.
 func (t *tables) KnownNodes() iter.Seq[*directory.KnownNode] { return knownNodes.all(t) }
 
-// IsNodeRemoved reports whether an operator has removed a node of this name, and nobody has let it in again.
+// IsNodeRemoved reports whether an operator has removed the named node and it has not been readmitted.
 func (t *tables) IsNodeRemoved(name string) bool {
 	node, known := t.KnownNode(name)
 	return known && node.Removed != 0
 }
 
-// PutKnownNode adds or replaces one. Beyond the bound the one that was removed first is forgotten.
+// PutKnownNode adds or replaces a node record. If there are too many records, it deletes the record of the node that
+// was removed first.
 func (s *State) PutKnownNode(node *directory.KnownNode) {
 	knownNodes.Put(s, node)
 	if knownNodes.Count(s) <= directory.MaxKnownNodes {
@@ -86,5 +89,5 @@ func (s *State) PutKnownNode(node *directory.KnownNode) {
 	}
 }
 
-// DeleteKnownNode forgets one.
+// DeleteKnownNode deletes the record of the named node.
 func (s *State) DeleteKnownNode(name string) { knownNodes.Delete(s, &directory.KnownNode{Name: name}) }

@@ -8,11 +8,11 @@ import (
 	"domicile/fsm/tree"
 )
 
-// This file keeps what an owner restored from a loss. A membership is restored into trees of its own, which directory.Derive reads and SCIM does
-// not, so the identity provider never sees it. A team or a role is given back as a grant that names its loss. Both end when the identity provider
-// gives the same again.
+// This file stores the access that an owner restored from a loss. Restored memberships are kept in separate trees that
+// directory.Derive reads but SCIM does not, so the identity provider never sees them. A team or role is restored as a
+// grant that refers to its loss. Both kinds are removed when the identity provider grants the same access again.
 
-// restoredMembership is a restored membership.
+// restoredMembership is a group membership that was restored from a loss.
 type restoredMembership struct {
 	user, group directory.Number
 	loss        uint64
@@ -23,10 +23,10 @@ func lessRestored(a, b restoredMembership) bool {
 	return a.user < b.user || a.user == b.user && a.group < b.group
 }
 
-// RestoredCount counts the restored memberships.
+// RestoredCount returns the number of restored memberships.
 func (o *Organization) RestoredCount() int { return o.losses.restored.Len() }
 
-// yieldRestored yields the memberships of a person that were restored.
+// yieldRestored yields a user's restored memberships.
 func (o *Organization) yieldRestored(user directory.Number, yield func(directory.Membership) bool) {
 	for row := range tree.From(o.losses.restored, restoredMembership{user: user}) {
 		if row.user != user {
@@ -38,7 +38,8 @@ func (o *Organization) yieldRestored(user directory.Number, yield func(directory
 	}
 }
 
-// RestoredFromLoss iterates over what was restored from a loss by user, from the first above n.
+// RestoredFromLoss iterates over the memberships that were restored from a loss, in user number order, starting at the
+// first user whose number is greater than n.
 func (o *Organization) RestoredFromLoss(loss uint64, n directory.Number) iter.Seq[directory.LossFact] {
 	return func(yield func(directory.LossFact) bool) {
 		for row := range tree.From(o.losses.restored, restoredMembership{user: n + 1}) {
@@ -49,12 +50,13 @@ func (o *Organization) RestoredFromLoss(loss uint64, n directory.Number) iter.Se
 	}
 }
 
-// RestoredMembers iterates over the people whose membership of a group was restored, from the first number above n.
+// RestoredMembers iterates over the users who have a restored membership in a group, starting at the first number
+// greater than n.
 func (o *Organization) RestoredMembers(group, n directory.Number) iter.Seq[directory.Number] {
 	return tree.MapWhile(tree.From(o.losses.restoredByGroup, groupMember{group, n + 1}), func(row groupMember) (directory.Number, bool) { return row.member, row.group == group })
 }
 
-// HasRestoredMembers reports whether somebody's membership of a group was restored.
+// HasRestoredMembers reports whether any user has a restored membership in the group.
 func (o *Organization) HasRestoredMembers(group directory.Number) bool {
 	for range o.RestoredMembers(group, 0) {
 		return true
@@ -62,8 +64,9 @@ func (o *Organization) HasRestoredMembers(group directory.Number) bool {
 	return false
 }
 
-// RestoreTarget finds the group in which a lost membership can be restored. There is none if the person is a member again, if the membership was
-// restored already, if the group is forgotten, or if another group has its place in the mappings.
+// RestoreTarget returns the group in which a lost membership can be restored. It reports false if the user is a member
+// again, if the membership has already been restored, if the group is no longer known, or if another group has replaced
+// it in the mappings.
 func (o *Organization) RestoreTarget(fact directory.LossFact) (directory.Number, bool) {
 	group, known := o.ResolveGroup(fact.Group)
 	if !fact.IsMembership() || !known || o.IsMember(group.Number, fact.User) {
@@ -74,7 +77,7 @@ func (o *Organization) RestoreTarget(fact directory.LossFact) (directory.Number,
 	return group.Number, !has && (!taken || holder.Number == group.Number)
 }
 
-// RestoreMembership restores a membership from a loss.
+// RestoreMembership restores a group membership from a loss. since is the start of the membership in Unix seconds.
 func (o *Organization) RestoreMembership(loss uint64, user, group directory.Number, since uint32) {
 	o.addRestored(restoredMembership{user, group, loss, since})
 	o.setHasRestoredMembers(group, true)
@@ -83,13 +86,13 @@ func (o *Organization) RestoreMembership(loss uint64, user, group directory.Numb
 func (o *Organization) addRestored(row restoredMembership) {
 	o.touchPerson(row.user)
 	if _, had := tree.Set(&o.losses.restored, row); had {
-		return // lost twice at once: in a group, and in the one that took its place
+		return // The same loss covered both a group and its successor.
 	}
 	tree.Set(&o.losses.restoredByGroup, groupMember{row.group, row.user})
 	o.UpdateLoss(row.loss, func(l *directory.Loss) { l.Restored++ })
 }
 
-// RemoveRestored ends a restored membership and reports whether there was one.
+// RemoveRestored removes a restored membership and reports whether it existed.
 func (o *Organization) RemoveRestored(user, group directory.Number) bool {
 	o.touchPerson(user)
 	row, ok := tree.Delete(&o.losses.restored, restoredMembership{user: user, group: group})
@@ -104,7 +107,8 @@ func (o *Organization) RemoveRestored(user, group directory.Number) bool {
 	return true
 }
 
-// RemoveRestoredFromLoss ends a person's memberships that were restored from a loss (0: from any), and reports whether there were any.
+// RemoveRestoredFromLoss removes a user's memberships that were restored from the given loss, or from any loss if loss
+// is 0. It reports whether it removed any.
 func (o *Organization) RemoveRestoredFromLoss(loss uint64, user directory.Number) (removed bool) {
 	rows := tree.While(tree.From(o.losses.restored, restoredMembership{user: user}), func(row restoredMembership) bool { return row.user == user })
 	for _, row := range slices.Collect(rows) {
@@ -126,7 +130,8 @@ func (o *Organization) moveRestored(from, to directory.Number) {
 	}
 }
 
-// countRestoredGrant counts a grant that comes (1) or goes (-1), if it gives back something that was lost.
+// countRestoredGrant updates the counters when a grant that was restored from a loss is added (delta 1) or removed
+// (delta -1). It ignores other grants.
 func (o *Organization) countRestoredGrant(grant *directory.Grant, delta int) {
 	if grant.Loss == 0 {
 		return
@@ -135,10 +140,11 @@ func (o *Organization) countRestoredGrant(grant *directory.Grant, delta int) {
 	o.UpdateLoss(grant.Loss, func(l *directory.Loss) { l.Regranted += delta })
 }
 
-// HasRestoredGrants reports whether any grant gives back something that was lost.
+// HasRestoredGrants reports whether any grant was restored from a loss.
 func (o *Organization) HasRestoredGrants() bool { return o.losses.restoredGrants > 0 }
 
-// DropRestoredGrants drops a person's grants that come from a loss (0: from any) and that ends selects. It reports whether there were any.
+// DropRestoredGrants removes a user's restored grants for which match returns true. It considers only grants from the
+// given loss, or from any loss if loss is 0. It reports whether it removed any.
 func (s *State) DropRestoredGrants(o *Organization, loss uint64, user directory.Number, match func(*directory.Grant) bool) (removed bool) {
 	if !o.HasRestoredGrants() {
 		return false
@@ -156,7 +162,8 @@ func (s *State) DropRestoredGrants(o *Organization, loss uint64, user directory.
 	return len(matching) > 0
 }
 
-// releaseRestoredTeam forgets the team of a group if it was kept only for grants, and the last one is gone.
+// releaseRestoredTeam deletes the stored record of a group's team if the record was needed only for grants and the last
+// grant has been removed.
 func (o *Organization) releaseRestoredTeam(id directory.TeamID) {
 	team, stored := o.StoredTeam(id)
 	if _, hasGroup := o.GroupOfTeam(id); !stored || !hasGroup || o.access.rules.Settings().MapsToTeam(id) {

@@ -7,7 +7,7 @@ import (
 	"domicile/fsm/record"
 )
 
-// Roles are those that the operator added.
+// Roles holds the custom roles that the operator added.
 var Roles = declareTable(table[*directory.Role]{
 	frame: frameRole, fields: record.Role,
 	order: func(a, b *directory.Role) bool { return a.ID < b.ID },
@@ -15,10 +15,10 @@ var Roles = declareTable(table[*directory.Role]{
 	nothingToErase: "It has settings of the region.",
 })
 
-// Role finds a role that the operator added.
+// Role returns the custom role with the given ID.
 func (t *tables) Role(id directory.RoleID) (*directory.Role, bool) {
 	return Roles.get(t, &directory.Role{ID: id})
 }
 
-// Roles iterates over the roles that the operator added, by id.
+// Roles iterates over the custom roles in ID order.
 func (t *tables) Roles() iter.Seq[*directory.Role] { return Roles.all(t) }

@@ -8,7 +8,7 @@ import (
 )
 
 var (
-	// SCIMClients are the OAuth 2.0 clients of identity providers.
+	// SCIMClients holds the OAuth 2.0 clients that identity providers use for SCIM.
 	SCIMClients = declareTable(table[*directory.SCIMClient]{
 		frame: frameSCIMClient, fields: record.SCIMClient,
 		order:        lessSCIMClient,
@@ -22,15 +22,15 @@ var (
 
 func lessSCIMClient(a, b *directory.SCIMClient) bool { return a.ID < b.ID }
 
-// SCIMClient finds an OAuth 2.0 client of any organization.
+// SCIMClient returns the OAuth 2.0 client with the given ID, from any organization.
 func (t *tables) SCIMClient(id directory.SCIMClientID) (*directory.SCIMClient, bool) {
 	return SCIMClients.byIndex(t, scimClientsByID).Get(&directory.SCIMClient{ID: id})
 }
 
-// SCIMClients iterates over the OAuth 2.0 clients by id.
+// SCIMClients iterates over the organization's OAuth 2.0 clients in ID order.
 func (o *Organization) SCIMClients() iter.Seq[*directory.SCIMClient] { return SCIMClients.all(o) }
 
-// SCIMClient finds an OAuth 2.0 client of this organization by its id.
+// SCIMClient returns the organization's OAuth 2.0 client with the given ID.
 func (o *Organization) SCIMClient(id directory.SCIMClientID) (*directory.SCIMClient, bool) {
 	return SCIMClients.get(o, &directory.SCIMClient{ID: id})
 }

@@ -10,8 +10,9 @@ import (
 	"domicile/fsm/tree"
 )
 
-// searchLine is what a search looks through: folded names and addresses in their spellings; texts that stand in another one are left out. It is no part
-// of the log or of snapshots: nodes whose Unicode tables differ may fold otherwise.
+// searchLine returns the searchable text for a user: all spellings of the user's case-folded names and email addresses.
+// It omits values that are substrings of earlier ones. The text is never written to the log or to snapshots, because
+// nodes with different Unicode tables may fold it differently.
 func searchLine(user *directory.User) string {
 	line := directory.Spellings(user.UserNameKey)
 	for _, text := range append([]string{directory.Fold(user.DisplayName)}, user.Emails...) {
@@ -22,13 +23,13 @@ func searchLine(user *directory.User) string {
 	return strings.ReplaceAll(line, "\n", " ")
 }
 
-// hasSameNames reports whether two records of a user have the same names and addresses.
+// hasSameNames reports whether two versions of a user have the same names and email addresses.
 func hasSameNames(a, b *directory.User) bool {
 	return a.UserNameKey == b.UserNameKey && a.DisplayName == b.DisplayName && slices.Equal(a.Emails, b.Emails)
 }
 
-// SearchUsers iterates over the users whom a folded text is part of, see directory.User.Mentions, in the order of their numbers, from
-// the first above n.
+// SearchUsers iterates over the users whose names or email addresses contain the case-folded query, as defined by
+// directory.User.Mentions. It yields them in number order, starting at the first number greater than n.
 func (o *Organization) SearchUsers(query string, n directory.Number) iter.Seq[*directory.User] {
 	return func(yield func(*directory.User) bool) {
 		for number := range o.names.Candidates(query, n) {
@@ -39,10 +40,12 @@ func (o *Organization) SearchUsers(query string, n directory.Number) iter.Seq[*d
 	}
 }
 
-// candidateWindow is how many numbers CandidateUsers looks at for one that is near: among many, most have another one beside them.
+// candidateWindow is the number of consecutive user numbers that CandidateUsers scans for each hit. When there are many
+// hits, most of them are close to another hit.
 const candidateWindow = 64
 
-// CandidateUsers iterates over users of a source in creation order: all with a name or an address in which a folded text stands, and some others.
+// CandidateUsers iterates in creation order over the users from one source who may match the case-folded query. It
+// yields every user whose name or email address contains the query, and also some who do not match.
 func (o *Organization) CandidateUsers(source directory.Source, query string) iter.Seq[*directory.User] {
 	return func(yield func(*directory.User) bool) {
 		next := directory.Number(0)
@@ -63,13 +66,15 @@ func (o *Organization) CandidateUsers(source directory.Source, query string) ite
 	}
 }
 
-// InAnyGroup reports whether somebody, or a group, is a member of any group. It is asked at each read, so it costs no more than the look.
+// InAnyGroup reports whether a user or group is a member of any group. It is called on every read, so it performs only
+// a single lookup.
 func (o *Organization) InAnyGroup(member directory.Number) bool {
 	row, ok := o.memberGroups.First(memberGroup{member: member})
 	return ok && row.member == member
 }
 
-// sortedName is a user's place in the order of names. Like the lines of the search it is made anew by each node.
+// sortedName is a user's entry in the index that is sorted by name. Like the search index, this index is rebuilt by
+// each node.
 type sortedName struct {
 	name   string
 	number directory.Number
@@ -81,12 +86,13 @@ func lessSortedName(a, b sortedName) bool {
 
 func sortedNameOf(user *directory.User) sortedName { return sortedName{SortName(user), user.Number} }
 
-// SortName is what users are sorted by: the name that lists show, in any letter case and without marks.
+// SortName returns the key by which users are sorted: the name that lists display, case-folded and without diacritics.
 func SortName(user *directory.User) string {
 	return directory.StripDiacritics(directory.Fold(cmp.Or(user.DisplayName, user.UserName)))
 }
 
-// UsersSorted iterates over the users of every source by name, from the first after a place in that order; "" and 0 are the beginning.
+// UsersSorted iterates over the users from all sources in SortName order, starting after the given name and number.
+// Pass "" and 0 to start at the beginning.
 func (o *Organization) UsersSorted(name string, number directory.Number) iter.Seq[*directory.User] {
 	return func(yield func(*directory.User) bool) {
 		for row := range tree.From(o.sorted, sortedName{name, number + 1}) {
@@ -97,7 +103,7 @@ func (o *Organization) UsersSorted(name string, number directory.Number) iter.Se
 	}
 }
 
-// checkNameIndexes checks the names that are searched and sorted.
+// checkNameIndexes checks the indexes for searching and sorting users by name.
 func (c *checker) checkNameIndexes(o *Organization) {
 	for row := range o.sorted.All() {
 		user, ok := o.UserByNumber(row.number)

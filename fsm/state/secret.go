@@ -8,7 +8,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// Secrets lists the sealed secrets of an organization, or without one those of the region itself. They must not be changed.
+// Secrets returns the sealed secrets of an organization, or of the region itself if owner is empty. The caller must not
+// modify them.
 func (t *tables) Secrets(owner directory.OrganizationID) (all []directory.Secret) {
 	for table := range tablesIn(regionParts) {
 		all = append(all, table.listSecrets(t, owner)...)
@@ -21,7 +22,8 @@ func (t *tables) Secrets(owner directory.OrganizationID) (all []directory.Secret
 	return slices.DeleteFunc(all, func(s directory.Secret) bool { return len(*s.Sealed) == 0 })
 }
 
-// SecretOwners lists the owners of secrets: the region, and each organization, also one that has left a webhook behind.
+// SecretOwners returns the IDs of all owners of secrets: "" for the region, every organization, and every moved
+// organization that still has a webhook here.
 func (t *tables) SecretOwners() []directory.OrganizationID {
 	all := []directory.OrganizationID{""}
 	for o := range t.Organizations() {
@@ -34,7 +36,7 @@ func (t *tables) SecretOwners() []directory.OrganizationID {
 	return slices.Compact(all)
 }
 
-// SecretKeyIDs has for each secret the id of its key, sorted.
+// SecretKeyIDs returns the ID of the encryption key of each secret, in sorted order and including duplicates.
 func (t *tables) SecretKeyIDs() (ids []string) {
 	for _, owner := range t.SecretOwners() {
 		for _, secret := range t.Secrets(owner) {
@@ -45,7 +47,8 @@ func (t *tables) SecretKeyIDs() (ids []string) {
 	return ids
 }
 
-// Reseal exchanges sealed secrets of an owner for others that say the same, so versions stay.
+// Reseal replaces an owner's sealed secrets with re-encrypted ones. The plaintexts are the same, so record versions do
+// not change.
 func (s *State) Reseal(owner directory.OrganizationID, replacements []directory.Resealed) {
 	for table := range tablesIn(regionParts) {
 		table.reseal(s, owner, replacements)
@@ -57,7 +60,7 @@ func (s *State) Reseal(owner directory.OrganizationID, replacements []directory.
 	}
 }
 
-// recordsWithSecrets iterates over an owner's records, if the table has secrets.
+// recordsWithSecrets iterates over an owner's records. It yields nothing if the table has no secrets.
 func (t *table[P]) recordsWithSecrets(st store, owner directory.OrganizationID) iter.Seq[P] {
 	switch {
 	case t.secrets == nil:

@@ -8,8 +8,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// addSessionData adds what signing in leaves: a session of the root user and one that the provider named, credentials, tries and an
-// message.
+// addSessionData adds a break-glass session of the root user, an SSO session with a session ID from the identity
+// provider, credentials, an attempt counter and an outbox message.
 func addSessionData(s *State, o *Organization) {
 	root := &directory.User{ID: "root", Number: o.NextNumber(), Source: directory.SourceRoot, Active: true, UserNameKey: "\x00root"}
 	o.PutUser(nil, root)
@@ -120,7 +120,7 @@ func TestCheck_detectsInconsistentSessions(t *testing.T) {
 	}
 }
 
-// A snapshot of the first release has no fields and frames of the second.
+// A level 1 snapshot must not contain any fields or frames that level 2 added.
 func TestSnapshot_levelOneFormatIsUnchanged(t *testing.T) {
 	s := New(testIdentity)
 	s.PutOrganization(&directory.Organization{ID: "acme", OrganizationFields: directory.OrganizationFields{Slug: "acme"}})

@@ -10,7 +10,7 @@ import (
 	"domicile/fsm/tree"
 )
 
-// newSignIn is a sign-in at a seq, or a refusal.
+// newSignIn returns a sign-in row with the given seq. If reason is not empty, the row is a refusal.
 func newSignIn(seq uint64, user directory.ResourceID, reason string) *directory.SignIn {
 	return &directory.SignIn{Seq: seq, At: directory.Time(seq), Method: directory.SignInProvider, Reason: reason, User: user}
 }
@@ -22,12 +22,13 @@ func signInSeqs(rows []*directory.SignIn) (list []uint64) {
 	return list
 }
 
-// formatSignInLogs returns the seqs of the sign-ins, of the refusals and of both, newest first.
+// formatSignInLogs formats the seqs of the successful sign-ins, of the refusals and of the merged log, each newest
+// first.
 func formatSignInLogs(o *Organization) string {
 	return fmt.Sprint(signInSeqs(slices.Collect(o.SignIns())), signInSeqs(slices.Collect(o.Refusals())), signInSeqs(slices.Collect(o.SignInsAndRefusals())))
 }
 
-// newStateWithoutSignIns is small without its sign-in.
+// newStateWithoutSignIns is like newSampleState but has an empty sign-in log.
 func newStateWithoutSignIns(t *testing.T) (*State, *Organization) {
 	s, o := newSampleState(t)
 	signIns.erase(s.newErasure(o, &directory.User{ID: "user-4"}, nil))
@@ -70,7 +71,7 @@ func TestSignIns_queries(t *testing.T) {
 	}
 }
 
-// Somebody who is refused pushes nobody out who signed in, and the other way round; what is old goes from both.
+// Refusals never evict successful sign-ins, and vice versa. Expired rows are dropped from both logs.
 func TestSignIns_bounded(t *testing.T) {
 	s, o := newStateWithoutSignIns(t)
 	s.at, s.seq = 1000, 100_000
@@ -100,7 +101,7 @@ func TestSignIns_bounded(t *testing.T) {
 	}
 }
 
-// A user who cannot come back any more takes the rows along, however that comes.
+// A deleted user's sign-ins are kept while the user can be restored, and are removed when the user is erased.
 func TestSignIns_areErasedWithTheUser(t *testing.T) {
 	s, o := newStateWithoutSignIns(t)
 	user, _ := o.User("user-1")

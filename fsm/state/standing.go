@@ -6,14 +6,14 @@ import (
 	"domicile/fsm/directory"
 )
 
-// OwnerStatus is a user's record, and whether the user is an owner. It is zero for an unknown user.
+// OwnerStatus holds a user's record and whether the user is an owner. It is the zero value for an unknown user.
 type OwnerStatus struct {
 	User    *directory.User
 	Deleted bool
-	Owner   bool // also if the user would be one after being activated or restored
+	Owner   bool // also true if the user would be an owner after being activated or restored
 }
 
-// OwnerStatus returns the standing of a user, who may be deactivated or deleted.
+// OwnerStatus returns the owner status of a user, who may be deactivated or deleted.
 func (o *Organization) OwnerStatus(id directory.ResourceID, now directory.Time) OwnerStatus {
 	var s OwnerStatus
 	var facts directory.Facts = o
@@ -30,7 +30,7 @@ func (o *Organization) OwnerStatus(id directory.ResourceID, now directory.Time) 
 	return s
 }
 
-// factsIfRestored adds the memberships that a deleted user gets back when restored.
+// factsIfRestored extends an organization with the memberships that a deleted user would regain if restored.
 type factsIfRestored struct {
 	*Organization
 	groups []directory.Number

@@ -10,22 +10,23 @@ import (
 	"domicile/fsm/tree"
 )
 
-// State is the writer's side of the tables. It has one owner, the FSM, which checks every rule before it calls a method
-// here: the methods only keep the trees and their indexes in step.
+// State is the writable form of the ledger. Only the FSM uses it, and the FSM validates every change before it calls a
+// method of State. The methods only keep the trees and their indexes consistent.
 type State struct {
 	tables
-	touched        map[directory.OrganizationID]*Organization // already copied since the last Publish
-	pendingChanges map[directory.OrganizationID]*Changes      // since the last AddEvents
-	deleted        []*directory.Organization                  // since then
-	spare          []*Changes                                 // that are empty and used again
+	touched        map[directory.OrganizationID]*Organization // organizations that were copied for writing since the last Publish
+	pendingChanges map[directory.OrganizationID]*Changes      // changes since the last AddEvents
+	deleted        []*directory.Organization                  // organizations deleted since the last TakeDeletedOrganizations
+	spare          []*Changes                                 // empty Changes, kept for reuse
 }
 
-// New makes an empty ledger of one region and cluster.
+// New returns an empty ledger for the given region and cluster.
 func New(identity Identity) *State {
 	return &State{tables: newTables(identity), touched: make(map[directory.OrganizationID]*Organization)}
 }
 
-// Publish returns a view of everything written so far. The cost is a few pointers per tree and per touched organization.
+// Publish returns a view of everything written so far. It copies only a few pointers per tree and per modified
+// organization.
 func (s *State) Publish() *View {
 	clear(s.touched)
 	s.recycleChanges()
@@ -35,8 +36,8 @@ func (s *State) Publish() *View {
 	return view
 }
 
-// Begin advances the clock to the leader's stamp, which never goes back, and sweeps what has expired by then, a bounded
-// number of rows at a time.
+// Begin advances the ledger's clock to the leader's timestamp and deletes a limited number of expired records from each
+// table. The clock never moves backward.
 func (s *State) Begin(at directory.Time) {
 	const maxExpiredResults = 32768
 	s.at = max(s.at, at)
@@ -59,7 +60,8 @@ func (s *State) Begin(at directory.Time) {
 	s.trimAllEvents()
 }
 
-// HasExpiredRecords reports whether the time of something is over that applications hear of once the next entry sweeps it.
+// HasExpiredRecords reports whether a grant, invitation, deleted user or session has expired but has not been swept
+// yet. Applications learn of the expiry only when the next log entry sweeps the record.
 func (t *tables) HasExpiredRecords(now directory.Time) bool {
 	_, grant := grants.firstExpired(t, now)
 	_, invitation := Invitations.firstExpired(t, now)
@@ -68,22 +70,22 @@ func (t *tables) HasExpiredRecords(now directory.Time) bool {
 	return grant || invitation || user || session
 }
 
-// NextSeq gives the next command its seq.
+// NextSeq allocates and returns the seq for the next command.
 func (s *State) NextSeq() uint64 {
 	s.seq++
 	return s.seq
 }
 
-// SetLevel raises the behaviour level.
+// SetLevel sets the ledger's level.
 func (s *State) SetLevel(level uint64) { s.level = level }
 
-// RememberedResult finds the result of a request that was applied before.
+// RememberedResult returns the stored result of a request that has already been applied.
 func (s *State) RememberedResult(id [16]byte) (dedup.Result, bool) { return s.results.Find(id) }
 
-// Remember keeps a result until its deadline.
+// Remember stores the result of a request until its deadline.
 func (s *State) Remember(row dedup.Result) { s.results.Add(row) }
 
-// Write returns an organization's data for changing; what published views hold stays as it is.
+// Write returns a writable copy of an organization. Changes to the copy do not affect published views.
 func (s *State) Write(id directory.OrganizationID) (*Organization, bool) {
 	if o, ok := s.touched[id]; ok {
 		return o, true
@@ -131,7 +133,7 @@ func (s *State) dropNames(org *directory.Organization) {
 	}
 }
 
-// DeleteOrganization removes an organization and everything in it.
+// DeleteOrganization removes an organization and all of its data.
 func (s *State) DeleteOrganization(o *Organization) {
 	s.dropNames(o.record)
 	for session := range o.Sessions() {
@@ -152,14 +154,14 @@ func (s *State) DeleteOrganization(o *Organization) {
 	}
 }
 
-// NextNumber gives out the organization's next user or group number.
+// NextNumber allocates and returns the organization's next user or group number.
 func (o *Organization) NextNumber() directory.Number {
 	n := o.next
 	o.next++
 	return n
 }
 
-// PutUser adds a user, or replaces old by it.
+// PutUser adds a user. If old is not nil, user replaces it.
 func (o *Organization) PutUser(old, user *directory.User) {
 	if old != nil {
 		o.dropUserKeys(old, user)
@@ -186,7 +188,8 @@ func (o *Organization) addUser(old, user *directory.User) {
 	}
 }
 
-// loadUsers adds the users of an organization that has none yet, as addUser does, but all at once: a node that starts waits for it.
+// loadUsers adds users to an organization that has none yet. It is a faster bulk version of addUser, because node
+// startup waits for it.
 func (o *Organization) loadUsers(users []*directory.User) {
 	var indexes sync.WaitGroup
 	indexes.Go(func() {
@@ -218,7 +221,7 @@ func (o *Organization) loadUsers(users []*directory.User) {
 	indexes.Wait()
 }
 
-// dropUserKeys removes old's index rows that user will not overwrite.
+// dropUserKeys removes the index entries of old that user will not overwrite. If user is nil, it removes all of them.
 func (o *Organization) dropUserKeys(old, user *directory.User) {
 	if user == nil || old.UserNameKey != user.UserNameKey {
 		tree.Delete(&o.usersByName, old)
@@ -233,8 +236,8 @@ func (o *Organization) dropUserKeys(old, user *directory.User) {
 	}
 }
 
-// DeleteUser removes a user, its memberships, links and sessions. The caller gives the groups that lost a member a new
-// version.
+// DeleteUser removes a user and the user's memberships, identity links and sessions. The caller must update the
+// versions of the groups that lost a member.
 func (s *State) DeleteUser(o *Organization, user *directory.User) {
 	o.touchPerson(user.Number)
 	s.DeleteSessionsOf(o, user.Number, nil)
@@ -246,7 +249,7 @@ func (s *State) DeleteUser(o *Organization, user *directory.User) {
 	o.users.Delete(user)
 }
 
-// PutGroup adds a group, or replaces old by it. It fills in the group's team.
+// PutGroup adds a group. If old is not nil, group replaces it. PutGroup also sets group.Team.
 func (o *Organization) PutGroup(old, group *directory.Group) {
 	if old != nil && old.DisplayNameKey != group.DisplayNameKey {
 		tree.Delete(&o.groupsByName, old)
@@ -269,8 +272,8 @@ func (o *Organization) PutGroup(old, group *directory.Group) {
 	}
 }
 
-// DeleteGroup removes a group and the memberships on both of its sides. The caller gives the groups that it was in a new
-// version.
+// DeleteGroup removes a group, the memberships of its members, and its own memberships in other groups. The caller must
+// update the versions of the groups that contained it.
 func (o *Organization) DeleteGroup(group *directory.Group) {
 	o.touchGroup(group, nil)
 	for _, member := range slices.Collect(o.MembersOf(group.Number)) {

@@ -18,7 +18,7 @@ import (
 
 var testIdentity = Identity{Region: "eu", Cluster: "cluster-1"}
 
-// newSampleState makes a state with one row at least in each tree.
+// newSampleState returns a state with sample records in its tables, and its only organization.
 func newSampleState(t testing.TB) (*State, *Organization) {
 	t.Helper()
 	s := New(testIdentity)
@@ -116,11 +116,11 @@ func TestOrganization_queries(t *testing.T) {
 		}
 	}
 	for range o.Users(directory.SourceSCIM, 0) {
-		break // an iterator may be left early
+		break // stopping an iterator early must not panic
 	}
 }
 
-// Check finds each kind of disagreement: every sabotage breaks one index behind the methods' back.
+// Each case corrupts the state in one way, usually by modifying an index directly. Check must detect all of them.
 func TestCheck_detectsInconsistentIndexes(t *testing.T) {
 	user := func(o *Organization) *directory.User { u, _ := o.User("user-0"); return u }
 	for name, corrupt := range map[string]func(*State, *Organization){
@@ -247,7 +247,8 @@ func TestRestore_rejectsInvalidSnapshots(t *testing.T) {
 	}
 }
 
-// FuzzRestore: hostile snapshots never panic, and what restores has a snapshot that restores to the same.
+// FuzzRestore checks that malformed snapshots never cause a panic, and that any consistent restored state survives
+// another round trip.
 func FuzzRestore(f *testing.F) {
 	s, _ := newSampleState(f)
 	data := takeSnapshot(f, s)
@@ -260,7 +261,7 @@ func FuzzRestore(f *testing.F) {
 			return
 		}
 		view := restored.Publish()
-		_ = view.Check() // it may find faults, but must come back
+		_ = view.Check() // it may return an error, but must not panic or hang
 		restored.Begin(math.MaxInt64)
 		for o := range view.Organizations() {
 			if touched, ok := restored.Write(o.Record().ID); ok {
@@ -275,7 +276,7 @@ func FuzzRestore(f *testing.F) {
 	})
 }
 
-// clearTree takes everything out of an index, for checks that must notice.
+// clearTree removes all items from a tree, to simulate a corrupt index.
 func clearTree[T any](t *tree.Of[T]) {
 	for _, item := range slices.Collect((*t).All()) {
 		tree.Delete(t, item)
@@ -296,7 +297,7 @@ func TestRememberedResults(t *testing.T) {
 			t.Fatalf("after the stamp 300, request %d is remembered: %v as %q", i, ok, row.Result)
 		}
 	}
-	s.Begin(50_000) // bounded: 32,768 rows at a time
+	s.Begin(50_000) // removes at most 32,768 results at a time
 	if _, ok := s.RememberedResult(id(33_067)); ok {
 		t.Error("request 33067 is still remembered")
 	}

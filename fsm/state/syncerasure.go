@@ -7,11 +7,12 @@ import (
 	"domicile/fsm/tree"
 )
 
-// syncIndex finds the rows of a sync log by the values that they mention. Only erasures need it, so they bring it up to date: a write does not
-// pay for it, and it takes no memory in an organization without erasures. It is not in snapshots, and no result depends on how far it reaches.
+// syncIndex indexes the rows of a sync log by the values that they mention. Only erasures need the index, so they
+// update it lazily. As a result, it does not slow down writes and uses no memory in an organization without erasures.
+// It is not stored in snapshots, and no result depends on how many rows have been indexed.
 type syncIndex struct {
 	mentions tree.Of[syncMention]
-	seq      uint64 // The rows before this position are in the index.
+	seq      uint64 // Rows before (seq, ordinal) have been indexed.
 	ordinal  uint32
 }
 
@@ -30,7 +31,7 @@ func (x *syncIndex) covers(seq uint64, ordinal uint32) bool {
 	return seq < x.seq || seq == x.seq && ordinal < x.ordinal
 }
 
-// addToIndex adds a row to the index, if the index reaches that far.
+// addToIndex adds a row to the index, unless the row is beyond the indexed range.
 func (l *syncLog) addToIndex(row *syncRow) {
 	if l.index.covers(row.seq, row.ordinal) {
 		for _, key := range l.expand(row).SearchKeys() {
@@ -39,7 +40,7 @@ func (l *syncLog) addToIndex(row *syncRow) {
 	}
 }
 
-// removeFromIndex reverses link. The row must still have the texts that it was linked with.
+// removeFromIndex reverses addToIndex. The row must still have the same contents as when it was added.
 func (l *syncLog) removeFromIndex(row *syncRow) {
 	if l.index.covers(row.seq, row.ordinal) {
 		for _, key := range l.expand(row).SearchKeys() {
@@ -48,7 +49,7 @@ func (l *syncLog) removeFromIndex(row *syncRow) {
 	}
 }
 
-// rowsMentioning returns the rows that mention a value, oldest first.
+// rowsMentioning brings the index up to date and returns the rows that mention a value, oldest first.
 func (l *syncLog) rowsMentioning(value string) (rows []*syncRow) {
 	x := &l.index
 	var added []syncMention
@@ -79,7 +80,7 @@ func (r *syncRow) changedUser() directory.ResourceID {
 	return directory.ResourceID(r.packed[:r.id])
 }
 
-// namesOf returns the user names under which the log has changes of a user.
+// namesOf returns the user names that appear in the rows that changed a user.
 func (l *syncLog) namesOf(user directory.ResourceID) (names []string) {
 	for _, row := range l.rowsMentioning(string(user)) {
 		if row.changedUser() == user {
@@ -89,8 +90,8 @@ func (l *syncLog) namesOf(user directory.ResourceID) (names []string) {
 	return slices.Compact(names)
 }
 
-// eraseFromSyncLog anonymizes the rows about a person, and drops the requests of other rows that mention them. It needs the
-// person's SCIM id, so the sync log comes before Imports among the parts.
+// eraseFromSyncLog anonymizes the rows about a person, and removes the requests from other rows that mention the
+// person. It needs the person's SCIM ID, so the sync log must come before Imports in organizationParts.
 func eraseFromSyncLog(e *erasure) {
 	if !e.isFullErasure() {
 		return
@@ -110,8 +111,8 @@ func eraseFromSyncLog(e *erasure) {
 			case subject != "" || row.Resource == "Group":
 				row.DropMention(key)
 			case (name.isDisplayName || name.value == id) && row.Name != "" && directory.SearchKey(row.Name) != key:
-				row.DropMention(key) // The request is for another user name, such as that of a namesake or of somebody who reports to the person.
-			default: // The request did not reach a user, such as a failed POST or a search.
+				row.DropMention(key) // The request is for another user name, for example a user with the same display name or one who reports to the person.
+			default: // The request did not resolve to a user, for example a failed POST or a search.
 				row.Anonymize()
 				if directory.SearchKey(string(row.ID)) == key && name.value != id {
 					row.ID = directory.Erased
@@ -123,7 +124,8 @@ func eraseFromSyncLog(e *erasure) {
 	}
 }
 
-// syncUser returns the user that a row is about: the erased one, another one, or "" if it is not known.
+// syncUser returns the ID of the user that a row is about, which may be the erased user or another user. It returns ""
+// if the user is unknown.
 func (e *erasure) syncUser(row *directory.SyncRow) directory.ResourceID {
 	if row.Resource != "User" {
 		return ""
@@ -141,8 +143,8 @@ func (e *erasure) syncUser(row *directory.SyncRow) directory.ResourceID {
 	return ""
 }
 
-// RedactErased removes from a new row of the sync log what it says about erased people. That concerns the row of the erasure itself, requests
-// that still use an erased id, and failures that reach the ledger late.
+// RedactErased removes data about erased users from a new sync log row. Such data can appear in the row for the erasure
+// itself, in requests that still use an erased ID, and in failures that reach the ledger late.
 func (t *tables) RedactErased(o *Organization, row *directory.SyncRow) {
 	org := o.record.ID
 	if !t.hasErasures(org) {
@@ -164,7 +166,7 @@ func (t *tables) RedactErased(o *Organization, row *directory.SyncRow) {
 	}
 	for _, key := range row.SearchKeys() {
 		switch {
-		case isErased(directory.ResourceID(key)): // The id may stay, but a request can have the person's name next to it.
+		case isErased(directory.ResourceID(key)): // The ID may be kept, but the request may also contain the person's name.
 			row.DropRequest()
 		case row.Changed || !t.NameErasedSince(o, key, row.At):
 		case row.Resource == "Group" || o.IDInUse(row.ID) && directory.SearchKey(row.Name) != key:

@@ -10,7 +10,7 @@ import (
 	"domicile/fsm/wire"
 )
 
-// fakeProvider is an identity provider that writes into a sync log at some time.
+// fakeProvider simulates an identity provider that writes to a sync log. It has its own clock.
 type fakeProvider struct {
 	*State
 	t   testing.TB
@@ -24,7 +24,8 @@ func newFakeProvider(t testing.TB) *fakeProvider {
 	return p
 }
 
-// send writes n rows about people or groups, a millisecond apart; of each one change is there.
+// send appends n copies of row, one millisecond apart. Each copy is about a different user or group, whose name starts
+// with name.
 func (p *fakeProvider) send(n int, name string, row directory.SyncRow) {
 	o, _ := p.Write("acme")
 	for i := range n {
@@ -41,7 +42,7 @@ func (p *fakeProvider) send(n int, name string, row directory.SyncRow) {
 
 func (p *fakeProvider) advanceDays(days int64) { p.now += directory.DayTime(days) }
 
-// count counts the rows whose names begin so.
+// count checks the state for consistency and returns the number of rows whose name starts with name.
 func (p *fakeProvider) count(name string) (n int) {
 	p.t.Helper()
 	view := p.Publish()
@@ -64,7 +65,8 @@ var (
 	failedRow  = directory.SyncRow{Resource: "User", Actor: "token:1", Status: 409, Detail: "taken", SyncNote: directory.SyncNote{Method: directory.SyncPost}}
 )
 
-// One sync, of however many, does not push out what happened yesterday, and rows that changed nothing push out no change.
+// A single sync of any size must not evict the rows of earlier days, and rows that changed nothing must not evict
+// changes.
 func TestSyncLog_largeSyncKeepsEarlierDays(t *testing.T) {
 	p := newFakeProvider(t)
 	p.send(300, "monday", changedRow)
@@ -116,7 +118,7 @@ func TestSyncLog_isUnchangedByRestore(t *testing.T) {
 	}
 }
 
-// BenchmarkSyncLog_heap reports what a row costs in memory.
+// BenchmarkSyncLog_heap reports the memory usage per row.
 func BenchmarkSyncLog_heap(b *testing.B) {
 	heap := func() uint64 {
 		var m runtime.MemStats
@@ -132,7 +134,8 @@ func BenchmarkSyncLog_heap(b *testing.B) {
 	}
 }
 
-// SyncChange finds what a scan of the log finds, however many changes a second had, and whatever else is in the log.
+// SyncChange must return the same row as a scan of the log, even if one second has many changes and the log also
+// contains failures.
 func TestSyncChange(t *testing.T) {
 	p, patched := newFakeProvider(t), directory.SyncNote{Method: directory.SyncPatch}
 	for day := range int64(3) {

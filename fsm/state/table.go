@@ -10,46 +10,48 @@ import (
 	"domicile/fsm/wire"
 )
 
-// table declares a kind of record: in which orders the ledger finds it, and when it ends. Writing, deleting, checking, sweeping, snapshots, erasure and
-// the end of an organization follow from that. A table of the region keeps all of its records in one place, a table of organizations those of
-// each in its own; indexes may span these.
+// table declares a kind of record, including its indexes and its expiry. Writes, deletes, consistency checks, sweeps,
+// snapshots, erasure and the deletion of organizations are all driven by this declaration. A region table keeps all of
+// its records in the region's store. An organization table keeps each organization's records in that organization's
+// store, but may also have region-wide indexes.
 //
-// P is a pointer to the record, so that the compiler makes all of this once and not for each of them.
+// P is a pointer to the record type, so that the compiler generates the code once instead of once per record type.
 type table[P any] struct {
-	frame   byte // of its records in snapshots, and where it is among the records
+	frame   byte // frame tag in snapshots, and index into recordSets
 	fields  func(wire.Fields, P)
 	order   func(a, b P) bool
 	indexes []*index[P]
-	hashes  func(P) []directory.Hash   // each of which finds the record from the whole region
-	secrets func(P) []directory.Secret // nil: records have none
+	hashes  func(P) []directory.Hash   // returns the hashes by which a record can be looked up region-wide
+	secrets func(P) []directory.Secret // nil if records have no secrets
 
-	expiry   func(P) directory.Time // when a record's time is over; 0: never
-	tieBreak func(a, b P) bool      // which of two goes first that end together; nil: by organization and the table's order
-	byExpiry *index[P]              // made of both: the first record to end is the first here
+	expiry   func(P) directory.Time // returns when a record expires, or 0 if it never does
+	tieBreak func(a, b P) bool      // orders records that expire at the same time; if nil, by organization and then by order
+	byExpiry *index[P]              // built from expiry and tieBreak; the first record expires first
 
-	organization func(P) directory.OrganizationID // returns the organization that a record names; nil: records name none
-	version      func(P) uint64                   // returns the place in the ledger of the command that wrote a record; nil: records have none
-	maxRecords   int                              // records in one place; 0: no rule about a number
+	organization func(P) directory.OrganizationID // returns the organization of a record; may be nil
+	version      func(P) uint64                   // returns the seq of the command that wrote a record; may be nil
+	maxRecords   int                              // maximum number of records per store; 0 means no limit
 
-	outlivesOrganization bool // The records of an organization stay when it is deleted.
+	outlivesOrganization bool // whether records are kept after their organization is deleted
 
-	// Every table sets one of these. forget is given the table, because a declaration cannot refer to its own variable.
-	onErase        func(t *table[P], e *erasure) // removes the data of a person who is erased
-	nothingToErase string                        // why there is nothing to remove
+	// Every table must set exactly one of these fields. onErase receives the table as an argument, because a
+	// declaration cannot refer to its own variable.
+	onErase        func(t *table[P], e *erasure) // removes the data of an erased person
+	nothingToErase string                        // explains why the table has no personal data to remove
 
 	newRecord func() P
 	clone     func(P) P
-	newSet    func() *recordSet[P] // It is not a method, so that packages that use a table do not compile its B-tree again.
-	emptySet  *recordSet[P]        // what is there before the first record
+	newSet    func() *recordSet[P] // a field instead of a method, so that importing packages do not compile the B-tree again
+	emptySet  *recordSet[P]        // used for reads in a store that has no records yet
 }
 
-// index is one more order of a table's records.
+// index is a secondary index of a table.
 type index[P any] struct {
 	less       func(a, b P) bool
-	filter     func(P) bool // nil: all
-	regionWide bool         // all organizations
+	filter     func(P) bool // selects the records to index; nil selects all
+	regionWide bool         // whether the index covers all organizations
 
-	position int // among those of its table
+	position int // position in the table's indexes
 }
 
 func declareTable[T any](t table[*T]) *table[*T] {
@@ -83,15 +85,15 @@ func (t *table[P]) newExpiryIndex() *index[P] {
 	}}
 }
 
-// recordSet has the records of a table that are in one place.
+// recordSet holds the records of one table in one store.
 type recordSet[P any] struct {
 	rows    tree.Of[P]
-	indexes []tree.Of[P] // as in the table
+	indexes []tree.Of[P] // parallel to table.indexes
 	hashes  tree.Of[hashRow]
-	written uint64 // see tree.Published
+	written uint64 // value of tree.Published when this copy was created
 }
 
-// hashRow carries its key, so that a search needs no record to compare with.
+// hashRow is an entry of a hash index. It includes the hash, so that a lookup does not need a record to compare with.
 type hashRow struct {
 	hash   directory.Hash
 	record any
@@ -99,16 +101,17 @@ type hashRow struct {
 
 func lessHash(a, b directory.Hash) bool { return string(a[:]) < string(b[:]) }
 
-// recordSets are the sets of one place, by frame. None is there before its first record. An assignment copies them all, as it does for trees.
+// recordSets holds the record sets of one store, indexed by frame tag. An element is nil until its first record is
+// written. As with trees, an assignment makes a copy-on-write copy of all sets.
 type recordSets [numFrameTags]any
 
-// store is an organization or the region.
+// store is a container of records: either an organization or the region.
 type store interface{ ownSets() *recordSets }
 
-// writableStore is a place that may be written to: a State or one of its organizations.
+// writableStore is a store that can be modified: a State or one of its organizations.
 type writableStore interface {
 	store
-	regionSets() *recordSets // of which the place is a part
+	regionSets() *recordSets // the sets of the region that contains the store
 }
 
 func (t *tables) ownSets() *recordSets       { return &t.sets }
@@ -128,7 +131,7 @@ func newRecordSet[P any](t *table[P]) *recordSet[P] {
 	return s
 }
 
-// readSet returns what is there for reading.
+// readSet returns the table's set in r, which must not be modified.
 func (t *table[P]) readSet(r *recordSets) *recordSet[P] {
 	if s, ok := r[t.frame].(*recordSet[P]); ok {
 		return s
@@ -136,8 +139,9 @@ func (t *table[P]) readSet(r *recordSets) *recordSet[P] {
 	return t.emptySet
 }
 
-// writableSet returns what is there for writing; what published views have stays as it is. Use it before the next call: a dry run in another
-// goroutine may publish at any time, and the next call then replaces it with a copy.
+// writableSet returns the table's set in r, copying it first if a published view may contain it. The result is valid
+// only until the next call. A dry run in another goroutine may publish a view at any time, and the next call then
+// replaces the set with a copy.
 func (t *table[P]) writableSet(r *recordSets) *recordSet[P] {
 	s, ok := r[t.frame].(*recordSet[P])
 	switch now := tree.Published(); {
@@ -153,7 +157,7 @@ func (t *table[P]) writableSet(r *recordSets) *recordSet[P] {
 	return s
 }
 
-// Put adds a record, or replaces the one that has its place in the table's order.
+// Put adds a record, replacing any record with the same primary key.
 func (t *table[P]) Put(st writableStore, record P) {
 	old, had := tree.Set(&t.writableSet(st.ownSets()).rows, record)
 	if had {
@@ -172,7 +176,8 @@ func (t *table[P]) Put(st writableStore, record P) {
 	}
 }
 
-// Delete removes a record and reports whether it was there. Of key only what orders the table counts.
+// Delete removes a record, returns it, and reports whether it existed. Only the fields of key that the table is sorted
+// by are compared.
 func (t *table[P]) Delete(st writableStore, key P) (old P, had bool) {
 	if old, had = t.get(st, key); had {
 		tree.Delete(&t.writableSet(st.ownSets()).rows, key)
@@ -181,7 +186,8 @@ func (t *table[P]) Delete(st writableStore, key P) (old P, had bool) {
 	return old, had
 }
 
-// removeFromIndexes takes a record out of the indexes, but for those in which another one has taken its place; nil: there is no other one.
+// removeFromIndexes removes old from the table's indexes. If willOverwrite is not nil, it skips the indexes for which
+// willOverwrite returns true, because a new record replaces the entry there.
 func (t *table[P]) removeFromIndexes(st writableStore, old P, willOverwrite func(*index[P]) bool) {
 	for i, x := range t.indexes {
 		if x.includes(old) && (willOverwrite == nil || !willOverwrite(x)) {
@@ -198,7 +204,8 @@ func (t *table[P]) removeFromIndexes(st writableStore, old P, willOverwrite func
 
 func (x *index[P]) includes(record P) bool { return x.filter == nil || x.filter(record) }
 
-// setForIndex returns the set that has an index of records at a place.
+// setForIndex returns the writable set that holds index x for the records in st. For a region-wide index, that is the
+// region's set.
 func (t *table[P]) setForIndex(st writableStore, x *index[P]) *recordSet[P] {
 	if x.regionWide {
 		return t.writableSet(st.regionSets())
@@ -206,12 +213,13 @@ func (t *table[P]) setForIndex(st writableStore, x *index[P]) *recordSet[P] {
 	return t.writableSet(st.ownSets())
 }
 
-// hasRegionWideIndex reports whether the region finds records of the table, whichever organization has them.
+// hasRegionWideIndex reports whether the table has a hash index or another index that covers all organizations.
 func (t *table[P]) hasRegionWideIndex() bool {
 	return t.hashes != nil || slices.ContainsFunc(t.indexes, func(x *index[P]) bool { return x.regionWide })
 }
 
-// clear removes all records of an organization. Its own trees are begun anew, because that is much cheaper than to empty them.
+// clear removes all records of an organization. It discards the organization's trees, which is much cheaper than
+// emptying them.
 func (t *table[P]) clear(o *Organization) {
 	rows := t.readSet(&o.sets).rows
 	o.sets[t.frame] = nil
@@ -223,21 +231,21 @@ func (t *table[P]) clear(o *Organization) {
 	}
 }
 
-// deleteOrganization removes from a table of the region what belongs to an organization.
+// deleteOrganization removes an organization's records from a region table, unless they must outlive the organization.
 func (t *table[P]) deleteOrganization(s *State, id directory.OrganizationID) {
 	if !t.outlivesOrganization {
 		t.deleteAll(s, t.ofOrganization(s, id))
 	}
 }
 
-// deleteAll removes records. They may come from the table itself.
+// deleteAll removes the given records. It is safe to pass an iterator over the table itself.
 func (t *table[P]) deleteAll(st writableStore, records iter.Seq[P]) {
 	for _, record := range slices.Collect(records) {
 		t.Delete(st, record)
 	}
 }
 
-// deleteFunc removes the records for which gone is true.
+// deleteFunc removes the records for which match returns true.
 func (t *table[P]) deleteFunc(st writableStore, match func(P) bool) {
 	for _, record := range slices.Collect(t.all(st)) {
 		if match(record) {
@@ -248,41 +256,43 @@ func (t *table[P]) deleteFunc(st writableStore, match func(P) bool) {
 
 func (t *table[P]) get(st store, key P) (P, bool) { return t.readSet(st.ownSets()).rows.Get(key) }
 
-// first and last are those of the table's order.
+// first and last return the first and last record in primary key order.
 func (t *table[P]) first(st store) (P, bool) { return t.readSet(st.ownSets()).rows.Min() }
 func (t *table[P]) last(st store) (P, bool)  { return t.readSet(st.ownSets()).rows.Max() }
 
-// Count counts the records at a place.
+// Count returns the number of records in st.
 func (t *table[P]) Count(st store) int { return t.readSet(st.ownSets()).rows.Len() }
 
-// getByHash returns the record of the region that a hash leads to.
+// getByHash returns the record with the given hash. st must be the region.
 func (t *table[P]) getByHash(st store, hash directory.Hash) (P, bool) {
 	row, _ := t.readSet(st.ownSets()).hashes.Get(hashRow{hash: hash})
 	record, ok := row.record.(P)
 	return record, ok
 }
 
-// all iterates in the table's order, and from begins with the first record that is not before key.
+// all iterates over the records in primary key order. from does the same, but starts at the first record that does not
+// sort before key.
 func (t *table[P]) all(st store) iter.Seq[P] { return t.readSet(st.ownSets()).rows.All() }
 func (t *table[P]) from(st store, key P) iter.Seq[P] {
 	return tree.From(t.readSet(st.ownSets()).rows, key)
 }
 
-// byIndex returns the records in the order of an index, which is that of the place or spans it.
+// byIndex returns the tree of index x. For a region-wide index, st must be the region.
 func (t *table[P]) byIndex(st store, x *index[P]) tree.Of[P] {
 	return t.readSet(st.ownSets()).indexes[x.position]
 }
 
-// firstExpired returns the first record whose time is over.
+// firstExpired returns the record that expires first, and reports whether it has expired by now.
 func (t *table[P]) firstExpired(region *tables, now directory.Time) (P, bool) {
 	first, ok := t.byIndex(region, t.byExpiry).Min()
 	return first, ok && now >= t.expiry(first)
 }
 
-// maxSweep is how much of a table an entry of the log ends at most.
+// maxSweep is the maximum number of expired records that one log entry removes from a table.
 const maxSweep = 256
 
-// sweep ends records whose time is over, the first first: each is given to end with its organization; nil: it is deleted, and that is all.
+// sweep removes expired records from a table, in order of expiry. It calls expire with each record and its
+// organization, and expire must delete the record. If expire is nil, sweep deletes the records itself.
 func sweep[P any](s *State, t *table[P], expire func(o *Organization, record P)) {
 	for range maxSweep {
 		record, ok := t.firstExpired(&s.tables, s.at)
@@ -303,7 +313,7 @@ func sweep[P any](s *State, t *table[P], expire func(o *Organization, record P))
 	}
 }
 
-// anyTable is a table, whatever its records are, to those who walk over all of them.
+// anyTable is the non-generic interface of a table, for code that iterates over all tables.
 type anyTable interface {
 	snapshotPart
 	clear(o *Organization)
@@ -343,7 +353,8 @@ func (t *table[P]) restore(_ *loader, st writableStore, r *wire.Reader) error {
 	return nil
 }
 
-// check compares the indexes with a scan of the records at a place. What spans organizations is counted, for checkRegionWide.
+// check compares the indexes with a scan of the records in st. For region-wide indexes, it also counts the records, so
+// that checkRegionWide can verify the totals.
 func (t *table[P]) check(c *checker, v *View, st store) {
 	own, region := t.readSet(st.ownSets()), t.readSet(&v.sets)
 	counts := make([]int, len(t.indexes))
@@ -381,7 +392,7 @@ func (t *table[P]) check(c *checker, v *View, st store) {
 	c.assert(t.maxRecords == 0 || own.rows.Len() <= t.maxRecords, "there are too many records of frame %d in one place", t.frame)
 }
 
-// checkRegionWide compares how much spans all organizations with how much they have.
+// checkRegionWide compares the size of each region-wide index with the number of records that check counted.
 func (t *table[P]) checkRegionWide(c *checker, v *View) {
 	region := t.readSet(&v.sets)
 	for i, x := range t.indexes {

@@ -15,13 +15,14 @@ func cloneRecord[P any](record P) P {
 	return other.Interface().(P)
 }
 
-// corruption breaks a table behind its methods' back.
+// corruption is a way to corrupt a table by bypassing its methods.
 type corruption struct {
 	name  string
 	apply func(s *State, o *Organization)
 }
 
-// corruptions are those that View.Check must find in any table.
+// corruptions returns the corruptions of the table that View.Check must detect. local is true for an organization
+// table.
 func (t *table[P]) corruptions(local bool) (all []corruption) {
 	storeOf := func(s *State, o *Organization) writableStore {
 		if local {

@@ -21,7 +21,7 @@ var tombstones = declareTable(table[*directory.Tombstone]{
 	nothingToErase: "It has numbers and hashes.",
 })
 
-// Tombstone returns a copy of an organization's tombstone; its times are 0 for what did not happen.
+// Tombstone returns a copy of an organization's tombstone. The time of an event that has not occurred is 0.
 func (t *tables) Tombstone(id directory.OrganizationID) *directory.Tombstone {
 	blank := &directory.Tombstone{Organization: id}
 	if stored, ok := tombstones.get(t, blank); ok {
@@ -30,19 +30,21 @@ func (t *tables) Tombstone(id directory.OrganizationID) *directory.Tombstone {
 	return blank
 }
 
-// RecordArrival marks backups of an organization from before now as outdated.
+// RecordArrival records that an organization arrived from another cluster, which makes its earlier backups outdated.
 func (s *State) RecordArrival(id directory.OrganizationID) {
 	tombstones.Put(s, &directory.Tombstone{Organization: id, Arrived: s.at})
 }
 
-// RecordDiscard marks final archives of an organization from before now as outdated.
+// RecordDiscard records that a move to this cluster was abandoned, which makes the organization's earlier final
+// archives outdated.
 func (s *State) RecordDiscard(id directory.OrganizationID) {
 	t := s.Tombstone(id)
 	t.Discarded = s.at
 	tombstones.Put(s, t)
 }
 
-// fingerprint stands for an address or a link in a tombstone.
+// fingerprint hashes the given values together with the organization ID. Tombstones store such hashes instead of email
+// addresses and identity links.
 func (o *Organization) fingerprint(values ...string) directory.Hash {
 	return sha256.Sum256([]byte(strings.Join(append(values, string(o.record.ID)), "\x00")))
 }
@@ -51,7 +53,7 @@ func (o *Organization) linkHash(l *directory.Link) directory.Hash {
 	return o.fingerprint(string(l.Connection), l.Issuer, l.Subject, string(l.User))
 }
 
-// ConnectionFingerprint is a hash of what was chosen about a connection, including its secrets.
+// ConnectionFingerprint returns a hash of a connection's configuration, including its secrets.
 func (o *Organization) ConnectionFingerprint(c *directory.Connection) directory.Hash {
 	var w wire.Writer
 	record.Connection(wire.ForWriter(&w), &directory.Connection{
@@ -61,29 +63,30 @@ func (o *Organization) ConnectionFingerprint(c *directory.Connection) directory.
 	return o.fingerprint("connection", string(w.Bytes()))
 }
 
-// WebhookFingerprint identifies the version of a webhook.
+// WebhookFingerprint returns a hash of a webhook's ID and version.
 func (o *Organization) WebhookFingerprint(w *directory.Webhook) directory.Hash {
 	return o.fingerprint("webhook", string(w.ID), strconv.FormatUint(w.Version, 10))
 }
 
-// DomainFingerprint is a hash of one of the organization's domains.
+// DomainFingerprint returns a hash of one of the organization's domains.
 func (o *Organization) DomainFingerprint(name string) directory.Hash {
 	return o.fingerprint("domain", name)
 }
 
-// UserFingerprint is a hash of a user's addresses, and of who manages the user.
+// UserFingerprint returns a hash of a user's ID, source, user name and email addresses.
 func (o *Organization) UserFingerprint(u *directory.User) directory.Hash {
 	return o.fingerprint(append([]string{"user", string(u.ID), strconv.Itoa(int(u.Source)), u.UserNameKey}, u.Emails...)...)
 }
 
-// addTombstoneDetails notes what a restore without a copy needs to tell which parts of a backup are outdated.
+// addTombstoneDetails adds the data that is needed to detect outdated parts of a backup when the organization is
+// restored without a saved copy.
 func (s *State) addTombstoneDetails(t *directory.Tombstone, o *Organization) {
 	org := o.record
 	t.Original = !o.IsTestCopy()
 	t.Detailed, t.Safeguards = true, directory.Safeguards{
 		SignIn: org.SignIn, Phone: org.Phone, SCIM: org.SCIM, SCIMPaused: org.SCIMPaused, SingleToken: org.SingleToken,
 	}
-	for _, name := range org.Withheld { // The names share the memory of a command that has addresses.
+	for _, name := range org.Withheld { // Clone the names, because they share memory with a command that contains email addresses.
 		t.Withheld = append(t.Withheld, strings.Clone(name))
 	}
 	for _, domain := range org.Domains {
@@ -102,7 +105,8 @@ func (s *State) addTombstoneDetails(t *directory.Tombstone, o *Organization) {
 	}
 }
 
-// PutTombstone notes who and what has access to an organization that is about to be deleted, and the name of its copy, if it has one.
+// PutTombstone records which users and credentials have access to an organization that is about to be deleted. It also
+// records the name of the saved copy, if there is one.
 func (s *State) PutTombstone(o *Organization, copyName string, frozen uint64) {
 	t := &directory.Tombstone{
 		Organization: o.record.ID, Arrived: s.Tombstone(o.record.ID).Arrived, Deleted: s.at, Suspended: o.record.Suspended, Next: o.next,
@@ -141,7 +145,8 @@ func (s *State) PutTombstone(o *Organization, copyName string, frozen uint64) {
 	tombstones.Put(s, t)
 }
 
-// DropRevokedCredentials takes from an earlier state of a deleted organization the ways in that it did not have in the end.
+// DropRevokedCredentials takes an earlier state of a deleted organization and removes all credentials that were no
+// longer valid at the time of the deletion, according to the tombstone.
 func (s *State) DropRevokedCredentials(o *Organization, t *directory.Tombstone) {
 	valid := make(map[directory.Hash]bool, len(t.Credentials))
 	for _, hash := range t.Credentials {

@@ -5,7 +5,8 @@ import (
 	"domicile/fsm/wire"
 )
 
-// transaction is a sign-in's, or an authorization code, that was consumed and cannot be used again until it expires.
+// transaction is a sign-in transaction or an authorization code that has been consumed. It is stored until it expires,
+// so that it cannot be reused.
 type transaction struct {
 	hash    directory.Hash
 	expires directory.Time
@@ -17,7 +18,7 @@ var transactions = declareTable(table[*transaction]{
 		wire.Int(f, &t.expires)
 	},
 	order:  func(a, b *transaction) bool { return lessHash(a.hash, b.hash) },
-	expiry: func(t *transaction) directory.Time { return t.expires + 1 }, // it may still be used at that very time
+	expiry: func(t *transaction) directory.Time { return t.expires + 1 }, // it is still valid at exactly t.expires
 
 	nothingToErase: "It has hashes of random values.",
 })
@@ -28,7 +29,7 @@ func (t *tables) TransactionUsed(hash directory.Hash) bool {
 	return used
 }
 
-// UseTransaction remembers a consumed sign-in transaction until it expires.
+// UseTransaction marks a sign-in transaction as consumed until it expires.
 func (s *State) UseTransaction(hash directory.Hash, expires directory.Time) {
 	transactions.Put(s, &transaction{hash, expires})
 }

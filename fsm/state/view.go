@@ -8,17 +8,17 @@ import (
 	"domicile/fsm/tree"
 )
 
-// Identity names the one region and cluster that a ledger belongs to.
+// Identity identifies the region and cluster that a ledger belongs to.
 type Identity struct {
 	Region  string
 	Cluster string
 }
 
-// View is one published moment of the ledger. It never changes and may be kept for as long as it is useful; it is safe for
-// any number of readers.
+// View is the state of the ledger at one point in time. It is immutable, may be retained indefinitely, and is safe for
+// concurrent use.
 type View struct{ tables }
 
-// tables are the trees that span organizations, and the organizations themselves.
+// tables holds the region-wide data and all organizations. It is embedded in both State and View.
 type tables struct {
 	identity Identity
 	seq      uint64
@@ -26,7 +26,7 @@ type tables struct {
 	level    uint64
 	settings *directory.Settings // never nil
 	backup   *directory.Backup   // never nil
-	audit    auditLog            // the region's own
+	audit    auditLog            // the region's audit log
 	quiet    directory.Time      // see QuietSince
 	founded  directory.Time      // see Founded
 	checksum Checksum
@@ -34,12 +34,12 @@ type tables struct {
 	// eventsSwept is the position of the last expired event of an organization that was deleted or has moved.
 	eventsSwept directory.EventPosition
 
-	organizations tree.Of[organizationRow] // by organization id
+	organizations tree.Of[organizationRow] // by organization ID
 	slugs         tree.Of[nameRow]         // by slug
 	domains       tree.Of[nameRow]         // by domain
-	referenceIDs  tree.Of[nameRow]         // by reference id
-	events                                 // of every organization
-	sets          recordSets               // of tables, and what spans the organizations of theirs
+	referenceIDs  tree.Of[nameRow]         // by reference ID
+	events                                 // events of all organizations
+	sets          recordSets               // region tables, and region-wide indexes of organization tables
 
 	results dedup.Results
 }
@@ -49,7 +49,7 @@ type organizationRow struct {
 	organization *Organization
 }
 
-// nameRow is a name that one organization has in the region.
+// nameRow maps a name that is unique in the region to its organization.
 type nameRow struct {
 	name         string
 	organization directory.OrganizationID
@@ -75,13 +75,13 @@ func newTables(identity Identity) tables {
 // Identity returns the region and cluster of the ledger.
 func (t *tables) Identity() Identity { return t.identity }
 
-// Seq is the seq of the newest command in the view.
+// Seq returns the seq of the latest command in the view.
 func (t *tables) Seq() uint64 { return t.seq }
 
-// At is the newest stamp of the leader in the view.
+// At returns the latest leader timestamp in the view.
 func (t *tables) At() directory.Time { return t.at }
 
-// Level is the behaviour level in force.
+// Level returns the ledger's current level.
 func (t *tables) Level() uint64 { return t.level }
 
 // Organization returns the data of an organization.
@@ -90,12 +90,12 @@ func (t *tables) Organization(id directory.OrganizationID) (*Organization, bool)
 	return row.organization, ok
 }
 
-// OrganizationBySlug finds an organization by its slug.
+// OrganizationBySlug returns the organization with the given slug.
 func (t *tables) OrganizationBySlug(slug string) (*Organization, bool) {
 	return t.lookupOrganization(t.slugs, slug)
 }
 
-// OrganizationByDomain finds the organization that a (folded) e-mail domain belongs to.
+// OrganizationByDomain returns the organization that owns a case-folded email domain.
 func (t *tables) OrganizationByDomain(domain string) (*Organization, bool) {
 	return t.lookupOrganization(t.domains, domain)
 }
@@ -108,10 +108,10 @@ func (t *tables) lookupOrganization(names tree.Of[nameRow], name string) (*Organ
 	return t.Organization(row.organization)
 }
 
-// Organizations iterates over the organizations by id.
+// Organizations iterates over the organizations in ID order.
 func (t *tables) Organizations() iter.Seq[*Organization] {
 	return tree.MapWhile(t.organizations.All(), func(row organizationRow) (*Organization, bool) { return row.organization, true })
 }
 
-// OrganizationCount counts the organizations.
+// OrganizationCount returns the number of organizations.
 func (t *tables) OrganizationCount() int { return t.organizations.Len() }

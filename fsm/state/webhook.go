@@ -8,7 +8,7 @@ import (
 	"domicile/fsm/tree"
 )
 
-// Webhooks of the region itself come first.
+// Webhooks holds the webhooks of the region and of all organizations. Region-level webhooks sort first.
 var Webhooks = declareTable(table[*directory.Webhook]{
 	frame: frameWebhook, fields: record.Webhook, secrets: (*directory.Webhook).Secrets,
 	order: func(a, b *directory.Webhook) bool {
@@ -19,15 +19,16 @@ var Webhooks = declareTable(table[*directory.Webhook]{
 	nothingToErase: "It has settings, and a position in the feed.",
 })
 
-// Webhook finds a webhook of an organization, or one of the region itself.
+// Webhook returns the organization's webhook with the given ID. An empty organization ID selects a region-level
+// webhook.
 func (t *tables) Webhook(organization directory.OrganizationID, id directory.WebhookID) (*directory.Webhook, bool) {
 	return Webhooks.get(t, &directory.Webhook{Organization: organization, ID: id})
 }
 
-// Webhooks iterates over all of them, those of the region itself first.
+// Webhooks iterates over all webhooks, starting with the region-level ones.
 func (t *tables) Webhooks() iter.Seq[*directory.Webhook] { return Webhooks.all(t) }
 
-// WebhooksOf iterates over those of an organization, or those of the region itself.
+// WebhooksOf iterates over an organization's webhooks. An empty organization ID selects the region-level webhooks.
 func (t *tables) WebhooksOf(organization directory.OrganizationID) iter.Seq[*directory.Webhook] {
 	return tree.While(Webhooks.from(t, &directory.Webhook{Organization: organization}),
 		func(w *directory.Webhook) bool { return w.Organization == organization })

@@ -10,9 +10,9 @@ import (
 // bTree implements Of. It remembers where it last set and deleted an item, because logs grow at one end and shrink at the other, and
 // members arrive in order.
 type bTree[T any] struct {
-	items               *btree.BTreeG[T] // It is not embedded, because the compiler would generate a wrapper for each of its methods.
+	items               *btree.BTreeG[T] // not embedded, because the compiler would generate a wrapper for each of its methods
 	setHint, deleteHint btree.PathHint
-	published           uint64 // the value of publications when this copy was made
+	published           uint64 // value of publications when this copy was created
 }
 
 // degree is half the maximum number of items in a node. The first write after a publication copies one node on each level, so smaller

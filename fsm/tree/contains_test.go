@@ -11,7 +11,7 @@ func TestContains_matchesStringsContains(t *testing.T) {
 	randomString := func(maxLen int) string {
 		text := make([]byte, r.IntN(maxLen))
 		for i := range text {
-			text[i] = "a`\xe1"[r.IntN(3)] // which differ in the lowest and the highest bit
+			text[i] = "a`\xe1"[r.IntN(3)] // these bytes differ only in the lowest and highest bits
 		}
 		return string(text)
 	}

@@ -1,2 +1,3 @@
-// Package tree has the ordered sets that the ledger is made of. It never changes what a copy of a set holds.
+// Package tree implements the copy-on-write ordered sets that hold the ledger's data. Writes never change the contents
+// of a published copy of a set.
 package tree

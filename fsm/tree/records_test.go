@@ -7,7 +7,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// Check finds each kind of disagreement: every sabotage breaks one index behind the methods' back.
+// Each case corrupts one index directly, bypassing the methods of Records. The consistency check must detect all of
+// them.
 func TestRecords_checkDetectsInconsistentIndexes(t *testing.T) {
 	for name, corrupt := range map[string]func(*Records[directory.User]){
 		"nothing": func(*Records[directory.User]) {},
@@ -31,7 +32,8 @@ func TestRecords_checkDetectsInconsistentIndexes(t *testing.T) {
 	}
 }
 
-// Among finds the same whether it reads all rows between the first and the last number, or looks for each.
+// Filtering a list of numbers must work with both strategies: scanning all rows between the first and the last number,
+// and looking up each number.
 func TestRecords_filtersNumbersBySourceAndStatus(t *testing.T) {
 	users := NewRecords(func(u *directory.User) RecordKeys { return RecordKeys{u.ID, u.Number, u.Source, u.Active} })
 	for i := range directory.Number(1000) {
@@ -57,7 +59,7 @@ func TestRecords_filtersNumbersBySourceAndStatus(t *testing.T) {
 
 func TestRecords_ByID_handlesHashCollisions(t *testing.T) {
 	users := NewRecords(func(u *directory.User) RecordKeys { return RecordKeys{ID: u.ID} })
-	for i := range 200 { // more than one node holds
+	for i := range 200 { // more items than fit in one B-tree node
 		Set(&users.ids, idRow[directory.User]{hashOf("ada"), &directory.User{ID: directory.ResourceID(fmt.Sprint("b", i))}})
 	}
 	if user, ok := users.ByID("ada"); ok {

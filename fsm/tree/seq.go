@@ -2,7 +2,8 @@ package tree
 
 import "iter"
 
-// MapWhile goes over what pick makes of each item, up to the first that it does not want.
+// MapWhile yields the result of convert for each item of seq. It stops at the first item for which convert returns
+// false.
 func MapWhile[T, U any](seq iter.Seq[T], convert func(T) (U, bool)) iter.Seq[U] {
 	return func(yield func(U) bool) {
 		for item := range seq {
@@ -13,7 +14,7 @@ func MapWhile[T, U any](seq iter.Seq[T], convert func(T) (U, bool)) iter.Seq[U] 
 	}
 }
 
-// While cuts a sequence at the first item for which keep is false.
+// While yields the items of seq until keep returns false.
 func While[T any](seq iter.Seq[T], keep func(T) bool) iter.Seq[T] {
 	return func(yield func(T) bool) {
 		for item := range seq {
@@ -24,7 +25,7 @@ func While[T any](seq iter.Seq[T], keep func(T) bool) iter.Seq[T] {
 	}
 }
 
-// Merge goes over two sequences in one order; before compares an item of the second with one of the first.
+// Merge merges two sorted sequences. before reports whether an item of second sorts before an item of first.
 func Merge[T any](first, second iter.Seq[T], before func(T, T) bool) iter.Seq[T] {
 	return func(yield func(T) bool) {
 		next, stop := iter.Pull(second)

@@ -9,23 +9,24 @@ import (
 	"domicile/fsm/directory"
 )
 
-// linesPerBlock is how many lines are in one text. Larger shelves are searched faster and cost more at each write.
+// linesPerBlock is the number of lines in each block. Larger blocks are faster to search but more expensive to update.
 const linesPerBlock = 16
 
-// SearchIndex have a line of text for each of many numbers, several in one text, so that a search reads memory in a row.
+// SearchIndex stores one line of text per number, for substring searches. Consecutive lines are concatenated into
+// blocks, so that a search reads contiguous memory.
 type SearchIndex struct{ blocks Of[textBlock] }
 
 type textBlock struct {
-	number directory.Number // of its first line, in shelves
-	text   string           // its lines in order
+	number directory.Number // number of the first line, divided by linesPerBlock
+	text   string           // the lines, separated by newlines
 }
 
-// NewSearchIndex makes empty ones.
+// NewSearchIndex returns an empty index.
 func NewSearchIndex() SearchIndex {
 	return SearchIndex{New(func(a, b textBlock) bool { return a.number < b.number })}
 }
 
-// Put makes a line that of a number; none is empty.
+// Put sets the line for a number. An empty line removes the entry.
 func (s *SearchIndex) Put(number directory.Number, line string) {
 	block, ok := s.blocks.Get(textBlock{number: number / linesPerBlock})
 	if !ok {
@@ -42,7 +43,7 @@ func (s *SearchIndex) Put(number directory.Number, line string) {
 	Set(&s.blocks, textBlock{number / linesPerBlock, block.text[:begin] + line + rest})
 }
 
-// Fill puts the lines of many numbers, which ascend, onto empty shelves.
+// Fill adds many lines to an empty index. The lines must be in ascending order of their numbers.
 func (s *SearchIndex) Fill(lines iter.Seq2[directory.Number, string]) {
 	var text []byte
 	blockNumber, offset := directory.Number(0), directory.Number(0)
@@ -70,7 +71,8 @@ func (s *SearchIndex) Fill(lines iter.Seq2[directory.Number, string]) {
 	}
 }
 
-// Candidates iterates over the numbers above n that share a text in which a part stands: all whose lines hold it, and some others.
+// Candidates iterates over the numbers greater than n whose block contains query. These include all numbers whose lines
+// contain query, and some whose lines do not.
 func (s *SearchIndex) Candidates(query string, n directory.Number) iter.Seq[directory.Number] {
 	return func(yield func(directory.Number) bool) {
 		for block := range From(s.blocks, textBlock{number: (n + 1) / linesPerBlock}) {
@@ -87,8 +89,9 @@ func (s *SearchIndex) Candidates(query string, n directory.Number) iter.Seq[dire
 	}
 }
 
-// contains is strings.Contains for names, in which the first letter of a part is common: it looks at eight places at once, and compares only where
-// the first and the last byte both fit.
+// contains is a version of strings.Contains that is optimized for names, in which the first byte of substr usually
+// occurs often. It examines eight positions at once, and does a full comparison only where both the first and the last
+// byte match.
 func contains(text, substr string) bool {
 	const ones, highs = 0x0101010101010101, 0x8080808080808080
 	if len(substr) < 2 {

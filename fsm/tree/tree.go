@@ -7,11 +7,13 @@ import (
 	"sync/atomic"
 )
 
-// Of is an ordered set with copy-on-write semantics. Assigning it is cheap: both copies share their nodes, and a write after Publish
-// leaves the other copy unchanged. Any number of goroutines may read a tree while nobody writes to it.
+// Of is an ordered set with copy-on-write semantics. Assigning it is cheap: both copies share their nodes, and a write
+// after Publish leaves the other copy unchanged. A tree is safe for concurrent reads as long as no goroutine writes to
+// it.
 //
-// Of is an interface, and Set, Delete, From and Fill are functions, to keep the build fast. The compiler generates all methods of a
-// generic type again in every package that can reach the type, which is every package that imports a state.View.
+// Of is an interface, and Set, Delete, From and Fill are functions, to keep the build fast. The compiler generates all
+// methods of a generic type again in every package that can reach the type, which is every package that uses a
+// state.View.
 type Of[T any] interface {
 	Len() int
 	Get(key T) (T, bool)
@@ -56,13 +58,14 @@ func Delete[T any](t *Of[T], key T) (T, bool) {
 	return (*t).delete(key)
 }
 
-// Append is Set for an item that sorts after all others, and is faster.
+// Append is a faster version of Set for an item that sorts after all others.
 func Append[T any](t *Of[T], item T) {
 	*t = (*t).writable()
 	(*t).load(item)
 }
 
-// batchSize is the number of items that most loops need, such as those over the groups of a user.
+// batchSize is the number of items that From fetches at first. It is enough for most loops, such as a loop over the
+// groups of a user.
 const batchSize = 8
 
 // From iterates in order from the first item that is not before pivot. It fetches the items itself, because passing the loop body to an
@@ -86,8 +89,9 @@ func From[T any](t Of[T], pivot T) iter.Seq[T] {
 	}
 }
 
-// Fill adds many items. It sorts them first, because a tree takes sorted items much faster. rank must not decrease in the tree's order.
-// It avoids most comparisons, which are slow because they miss the cache.
+// Fill adds many items. It sorts them first, because inserting sorted items is much faster. rank must be non-decreasing
+// in the tree's order. Sorting by rank avoids most calls to the tree's less function, which are slow because they cause
+// cache misses.
 func Fill[T any](t *Of[T], items []T, rank func(T) uint64) {
 	type ranked struct {
 		rank uint64

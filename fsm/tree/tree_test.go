@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// newEvenSet has the first n even numbers.
+// newEvenSet returns a set and a slice that both contain the first n even numbers.
 func newEvenSet(n int) (set Of[int], all []int) {
 	set = New(func(a, b int) bool { return a < b })
 	for i := range n {
@@ -32,7 +32,7 @@ func TestFrom(t *testing.T) {
 	}
 }
 
-// Fill is fast only while it loads in order: each item is then compared with the one before it, and with no other.
+// Fill is fast only if it inserts items in sorted order, so that each item is compared only with its predecessor.
 func TestFill_sortsByRank(t *testing.T) {
 	texts := []string{"b", "", "abcdefg", "\xff", "ab", "abcdefgh", "Z", "ü"}
 	compared := 0

@@ -1,4 +1,4 @@
-// Package wire is the byte codec that commands, results, records and snapshots share: varints and length-prefixed texts
-// in a fixed order, where a later release may only append fields.
-// It never interprets what it carries and never panics on hostile bytes.
+// Package wire implements the binary encoding of commands, results, records and snapshots. Fields are varints and
+// length-prefixed strings in a fixed order, and later releases may only append new fields. The package does not
+// interpret the data, and never panics on malformed input.
 package wire

@@ -8,10 +8,12 @@ import (
 	"io"
 )
 
-// maxFrame bounds one frame, so that a damaged length cannot exhaust memory: a group with four million members fits.
+// maxFrame limits the size of a frame, so that a corrupt length cannot exhaust memory. It is large enough for a group
+// with four million members.
 const maxFrame = 64 << 20
 
-// FrameWriter writes a stream of frames: a tag byte, a varint length, a record. After an error it writes nothing more.
+// FrameWriter writes a stream of frames. Each frame consists of a tag byte, a varint length and a record. After an
+// error, further writes are ignored and Flush returns the error.
 type FrameWriter struct {
 	out    *bufio.Writer
 	record Writer
@@ -20,15 +22,15 @@ type FrameWriter struct {
 	err    error
 }
 
-// NewFrameWriter begins a stream.
+// NewFrameWriter returns a buffered FrameWriter that writes to out.
 func NewFrameWriter(out io.Writer) *FrameWriter {
 	return &FrameWriter{out: bufio.NewWriterSize(out, 256<<10)}
 }
 
-// Count counts the frames so far.
+// Count returns the number of frames written so far.
 func (f *FrameWriter) Count() uint64 { return f.count }
 
-// Put writes one frame.
+// Put writes a frame with the given tag. The encode function writes the frame's body.
 func (f *FrameWriter) Put(tag byte, encode func(*Writer)) {
 	if f.err != nil {
 		return
@@ -51,7 +53,7 @@ func (f *FrameWriter) Put(tag byte, encode func(*Writer)) {
 	_, f.err = f.out.Write(body)
 }
 
-// Flush sends what is left, and returns what went wrong since the beginning.
+// Flush writes any buffered data and returns the first error that occurred.
 func (f *FrameWriter) Flush() error {
 	if f.err != nil {
 		return f.err

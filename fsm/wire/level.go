@@ -1,17 +1,18 @@
 package wire
 
-// A ledger's level says which formats and rules are in force in a region. It rises when every member supports the next one, so a
-// released level is closed: its kinds, fields and rules stay as they are. What is new belongs to a level after those of RELEASES.
+// A ledger's level determines which formats and rules are active in a region. The level is raised when every node
+// supports the next one. Once a level is released, its command kinds, fields and rules must not change. New features
+// need a higher level than those of the releases in the RELEASES file.
 const (
 	FirstLevel  = 1 // v0.1
-	SecondLevel = 2 // v0.2: the kinds from PutConnectionRequest on, just-in-time users, the audit log
-	ThirdLevel  = 3 // v0.3: what was left out, authoritative connections, start addresses, measures of a refusal
-	FourthLevel = 4 // v0.4: teams, roles and how groups lead to them
-	FifthLevel  = 5 // v0.5: keys and links, suspended organizations, noted backups, the change feed and webhooks
-	SixthLevel  = 6 // v0.6: values in the audit log, that of the region, removed nodes, restored regions, how access was lost, names of connections
+	SecondLevel = 2 // v0.2: command kinds starting with PutConnectionRequest, just-in-time users, the audit log
+	ThirdLevel  = 3 // v0.3: ignored attributes in the sync log, authoritative connections, sign-in initiation URIs, diagnostics for refused sign-ins
+	FourthLevel = 4 // v0.4: teams, roles and group mappings
+	FifthLevel  = 5 // v0.5: API keys and links, suspended organizations, backup records, the event feed, webhooks
+	SixthLevel  = 6 // v0.6: audit log values, the region's audit log, removed nodes, restored regions, causes of lost access, connection names
 
-	SeventhLevel = 7  // v0.8: who was erased, tombstones, archives and moves of organizations, resealing, audit chains, webhooks for all logs
-	EighthLevel  = 8  // v0.9: reference ids, attributes, brands, imports, and what applications choose about their tokens
-	NinthLevel   = 9  // v0.13: when a new ledger was founded, the running checksum and its markers
-	TenthLevel   = 10 // v0.14: protected owners, complete erasure, unverified addresses, copies of deleted organizations, creators of keys
+	SeventhLevel = 7  // v0.8: erasure records, tombstones, organization archives and moves, resealing, audit chains, webhooks for all logs
+	EighthLevel  = 8  // v0.9: reference IDs, attributes, brands, imports, token settings of applications
+	NinthLevel   = 9  // v0.13: the creation time of a ledger, the running checksum and its markers
+	TenthLevel   = 10 // v0.14: protected owners, complete erasure, unverified addresses, copies of deleted organizations, creators of API keys
 )

@@ -62,7 +62,7 @@ func TestWriter_roundTrip(t *testing.T) {
 	}
 }
 
-// A record of an older release ends before the fields that were appended since: they read as zero.
+// A record from an older release lacks the fields that were added later. They must be read as zero values.
 func TestReader_readsMissingFieldsAsZero(t *testing.T) {
 	w := wire.NewWriter(nil)
 	w.Uint(7)
@@ -137,7 +137,7 @@ func TestList(t *testing.T) {
 	w := wire.NewWriter(nil)
 	writePoints(w, points)
 	writePoints(w, nil)
-	wire.List(wire.ForWriter(w), &points, func(f wire.Fields, p *point) { wire.Uint(f, &p.x) }) // as an older release wrote them
+	wire.List(wire.ForWriter(w), &points, func(f wire.Fields, p *point) { wire.Uint(f, &p.x) }) // simulate an older release without the field y
 	r := wire.NewReader(string(w.Bytes()))
 	if got := readPoints(r); !slices.Equal(got, points) {
 		t.Errorf("list %v", got)
@@ -153,8 +153,8 @@ func TestList(t *testing.T) {
 	}
 }
 
-// FuzzWire lets the input choose what is read from it: nothing panics, and what was read is written back and read again
-// the same.
+// FuzzWire reads a fuzzed sequence of field types from fuzzed input. Decoding must not panic, and the decoded values
+// must survive a round trip.
 func FuzzWire(f *testing.F) {
 	f.Add([]byte{0, 1, 2, 3, 4, 5}, []byte("\x01\x02\x01\x03abc\x04wxyz\x01\x01a"))
 	f.Add([]byte{6, 0}, []byte("\x02\x02\x01\x02\x01\x03\x09"))
@@ -171,7 +171,8 @@ func FuzzWire(f *testing.F) {
 	})
 }
 
-// replay reads fields as plan says and returns them as bytes, with a writer that wrote the same fields; nil when malformed.
+// replay reads the field types listed in plan from r and writes them to a new Writer. It returns the encoding of each
+// field and the Writer, or nil if the input is malformed.
 func replay(plan []byte, r *wire.Reader) ([]string, *wire.Writer) {
 	w := wire.NewWriter(nil)
 	fields := []string{}
@@ -203,7 +204,8 @@ func replay(plan []byte, r *wire.Reader) ([]string, *wire.Writer) {
 	return fields, w
 }
 
-// A record needs the newest level of which it has something, also where that stands in a list or part of it.
+// A record requires the highest level at which it has a nonzero field, even if that field is inside a list or a nested
+// record.
 func TestWriter_tracksRequiredLevel(t *testing.T) {
 	record := func(second, third uint64) func(wire.Fields) {
 		return func(f wire.Fields) {

@@ -5,25 +5,27 @@ import (
 	"time"
 )
 
-// buckets are token buckets by key. Each is one number: the time, since the buckets were made, at which all that was let in
-// will have been paid for, at a price for each. Who has paid for more than the burst ahead has to wait. A time that has
-// passed is a full bucket, which need not be kept.
+// buckets is a set of token buckets, indexed by key. Each bucket is stored as a single number: the time at which it
+// will be full again, relative to start. Every accepted request advances that time by its cost. A request must wait if
+// it would move the time more than burst into the future. A time in the past means that the bucket is full and can be
+// deleted.
 type buckets struct {
 	now   func() time.Time
 	start time.Time
 
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards the fields below
 	fullAt  map[string]time.Duration
 	sweepAt int
 }
 
-const sweepMin = 1024 // keys
+const sweepMin = 1024 // minimum number of keys that triggers a sweep
 
 func newBuckets(now func() time.Time) *buckets {
 	return &buckets{now: now, start: now(), fullAt: make(map[string]time.Duration), sweepAt: sweepMin}
 }
 
-// take pays the price, or says how long to wait until that is possible.
+// take deducts cost from the bucket for key and returns 0. If the bucket has too few tokens, it returns how long to
+// wait instead.
 func (b *buckets) take(key string, cost, burst time.Duration) (wait time.Duration) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -40,7 +42,8 @@ func (b *buckets) take(key string, cost, burst time.Duration) (wait time.Duratio
 	return 0
 }
 
-// peek says how long it takes until the price can be paid, without paying it.
+// peek returns how long to wait until take would succeed, without changing the bucket. A result of zero or less means
+// no wait.
 func (b *buckets) peek(key string, cost, burst time.Duration) time.Duration {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -48,7 +51,7 @@ func (b *buckets) peek(key string, cost, burst time.Duration) time.Duration {
 	return max(b.fullAt[key], now) + cost - now - burst
 }
 
-// sweep forgets full buckets. It comes when the table has doubled, which makes it cheap on average.
+// sweep deletes full buckets. It runs each time the map has doubled in size, so its amortized cost is constant.
 func (b *buckets) sweep(now time.Duration) {
 	for key, fullAt := range b.fullAt {
 		if fullAt <= now {

@@ -1,4 +1,3 @@
-// Package limit counts the requests of an organization or network, and says how long a client must wait that has reached its
-// limit.
-// It never answers a request: package httpapi does.
+// Package limit implements rate limits for organizations and client networks, and calculates how long a client must
+// wait after exceeding one. It never writes a response, which is left to package httpapi.
 package limit

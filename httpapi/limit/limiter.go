@@ -8,17 +8,17 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// Limiter bounds how many requests this node lets in. SCIM requests of one organization have a rate, and bursts of up to
-// burstTime times that rate after a pause: organizations do not share anything, so that one that asks without end slows only
-// itself. What unknown people may do at the sign-in pages is bounded by throttles.
+// Limiter limits the rate of requests to this node. Each organization has its own rate for SCIM requests, so a busy
+// organization slows down only itself. After an idle period, it may send a burst of burstTime's worth of requests.
+// Unauthenticated requests, such as those to the sign-in pages, are limited by throttles.
 //
-// A refusal is not answered at once but after a second. A polite client loses nothing, since it would have waited as long; a
-// client that repeats what was refused without waiting would otherwise keep the processors busy with refusals, and slow its
-// neighbours more than without a limit (make bench, "neighbour").
+// Rejecting a SCIM request is delayed by one second. A well-behaved client loses nothing, because it would have waited
+// that long anyway. Without the delay, a client that retries immediately would keep the CPUs busy, and slow down other
+// organizations more than if there were no limit (see "neighbour" in make bench).
 type Limiter struct {
 	*buckets
-	pause     time.Duration // before a refusal is answered
-	delayed   atomic.Int64  // refusals that wait for it
+	pause     time.Duration // delay before a request is rejected
+	delayed   atomic.Int64  // number of rejections that are being delayed
 	limited   prometheus.Counter
 	throttled *prometheus.CounterVec
 }
@@ -26,10 +26,10 @@ type Limiter struct {
 const (
 	burstTime  = 2 * time.Second
 	pauseTime  = time.Second
-	maxDelayed = 10_000 // refusals; further ones are answered at once
+	maxDelayed = 10_000 // beyond this number, requests are rejected immediately
 )
 
-// New makes a limiter and registers its metrics.
+// New returns a Limiter and registers its metrics with reg.
 func New(now func() time.Time, reg prometheus.Registerer) *Limiter {
 	l := &Limiter{
 		buckets: newBuckets(now), pause: pauseTime,
@@ -46,8 +46,9 @@ func New(now func() time.Time, reg prometheus.Registerer) *Limiter {
 	return l
 }
 
-// Admit lets one request of an organization in, or says after a pause how long it has to wait. rate is in requests per second; 0 is
-// unlimited. A nil limiter lets everybody in.
+// Admit counts a request from an organization and returns 0 if the request is allowed. Otherwise it blocks briefly and
+// returns how long the client must wait. rate is in requests per second, and 0 means unlimited. A nil Limiter allows
+// all requests.
 func (l *Limiter) Admit(ctx context.Context, organization string, rate int) (wait time.Duration) {
 	if l == nil || rate <= 0 {
 		return 0
@@ -60,7 +61,8 @@ func (l *Limiter) Admit(ctx context.Context, organization string, rate int) (wai
 	return wait
 }
 
-// delayRejection waits before a refusal, for as long as the client does.
+// delayRejection blocks for l.pause or until ctx is done. It returns immediately if too many rejections are already
+// delayed.
 func (l *Limiter) delayRejection(ctx context.Context) {
 	defer l.delayed.Add(-1)
 	if l.delayed.Add(1) > maxDelayed {

@@ -11,7 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// fakeClock is a clock that is moved by hand.
+// fakeClock is a clock that tests advance manually.
 type fakeClock struct{ offset atomic.Int64 }
 
 func (h *fakeClock) now() time.Time          { return time.Unix(1_800_000_000, h.offset.Load()) }
@@ -24,7 +24,7 @@ func newTestLimiter() (*Limiter, *fakeClock) {
 	return l, h
 }
 
-// countAdmitted counts how many of n requests are let in.
+// countAdmitted sends n requests and returns how many were allowed.
 func countAdmitted(l *Limiter, org string, rate, n int) int {
 	allowed := 0
 	for range n {
@@ -43,18 +43,18 @@ func TestLimiter_rateAndBurst(t *testing.T) {
 		send    int
 		want    int
 	}{
-		{0, 100, 1000, 200},                      // a burst
-		{0, 100, 1000, 0},                        // and then nothing
-		{10 * time.Millisecond, 100, 10, 1},      // but the rate
+		{0, 100, 1000, 200},                      // the initial burst
+		{0, 100, 1000, 0},                        // the bucket is empty
+		{10 * time.Millisecond, 100, 10, 1},      // it refills at the rate
 		{time.Second, 100, 1000, 100},            //
-		{time.Hour, 100, 1000, 200},              // and a burst again after a pause
-		{time.Second, 50, 1000, 50},              // another rate holds at once
-		{time.Second, 0, 5000, 5000},             // none is none
-		{time.Hour, 1_000_000, 10_000, 10_000},   // the highest
-		{time.Hour, 1, 10, 2},                    // the lowest
+		{time.Hour, 100, 1000, 200},              // a full burst after an idle period
+		{time.Second, 50, 1000, 50},              // a new rate applies immediately
+		{time.Second, 0, 5000, 5000},             // 0 means unlimited
+		{time.Hour, 1_000_000, 10_000, 10_000},   // the maximum rate
+		{time.Hour, 1, 10, 2},                    // the minimum rate
 		{999 * time.Millisecond, 1, 10, 0},       //
 		{time.Millisecond, 1, 10, 1},             //
-		{-time.Hour, 1, 10, 0},                   // a clock that goes back lets nobody in for free
+		{-time.Hour, 1, 10, 0},                   // setting the clock back adds no tokens
 		{time.Hour + 2*time.Second, 1, 10, 2},    //
 		{time.Nanosecond, 3, 100, 0},             //
 		{time.Second / 3, 3, 100, 1},             //
@@ -107,7 +107,7 @@ func TestLimiter_tableIsBounded(t *testing.T) {
 	}
 }
 
-// Who comes back at once is held, but not for longer than it waits, and not without bound.
+// Rejections are delayed, but only while the client is still waiting, and only up to maxDelayed at a time.
 func TestLimiter_delaysRejections(t *testing.T) {
 	l, _ := newTestLimiter()
 	l.pause = time.Hour
@@ -129,7 +129,7 @@ func TestLimiter_delaysRejections(t *testing.T) {
 	cancel()
 	wg.Wait()
 	l.delayed.Add(maxDelayed)
-	if l.Admit(t.Context(), "acme", 1) == 0 { // does not wait
+	if l.Admit(t.Context(), "acme", 1) == 0 { // returns immediately
 		t.Error("let in over the limit")
 	}
 	if n := l.delayed.Load(); n != maxDelayed {
@@ -158,7 +158,7 @@ func BenchmarkLimiter(b *testing.B) {
 	}
 }
 
-// What unknown people may do is bounded by where they come from; addresses of one IPv6 customer are one place.
+// Throttles apply to each client network. All addresses of one IPv6 customer count as one network.
 func TestLimiter_throttlesByNetwork(t *testing.T) {
 	l, clock := newTestLimiter()
 	flood := func(address string) (allowed int) {

@@ -5,32 +5,34 @@ import (
 	"time"
 )
 
-// Throttle bounds what may come from one network: price for each, after a burst of so many.
+// Throttle is a rate limit for each client network. It allows a burst of requests, and then one request per interval.
 type Throttle struct {
 	name     string
 	interval time.Duration
 	burst    int
 }
 
-// The throttles. A whole office may sit behind one address, so they let a crowd in and stop only what no crowd does; guessing
-// is bounded where it happens, for each account and across all nodes (command.CountAttempt). None of these is for a connection
-// or an organization: an anonymous caller could use it up and keep everybody out.
+// Throttles for each type of request. A whole office may share one IP address, so the limits are high enough for any
+// legitimate group of users. Guessing attacks are limited separately, for each account and across all nodes (see
+// command.CountAttempt). None of these limits applies to a connection or an organization, because an anonymous caller
+// could exhaust such a limit and lock out all users.
 var (
 	Start    = &Throttle{"start", 100 * time.Millisecond, 300}
 	Callback = &Throttle{"callback", 100 * time.Millisecond, 300}
-	Failure  = &Throttle{"failure", 3 * time.Second, 60}       // callbacks that were refused
-	Code     = &Throttle{"code", 2 * time.Second, 30}          // mailed codes, recovery codes, passkeys
-	Logout   = &Throttle{"logout", 5 * time.Millisecond, 2000} // providers; whole organizations leave at once
-	Client   = &Throttle{"client", 5 * time.Millisecond, 1000} // applications at their endpoints
+	Failure  = &Throttle{"failure", 3 * time.Second, 60}       // rejected callbacks
+	Code     = &Throttle{"code", 2 * time.Second, 30}          // emailed codes, recovery codes and passkeys
+	Logout   = &Throttle{"logout", 5 * time.Millisecond, 2000} // identity providers, which may sign out a whole organization at once
+	Client   = &Throttle{"client", 5 * time.Millisecond, 1000} // endpoints for applications
 )
 
-// Outgoing is for what an organization lets the region ask of hosts that it names: identity providers and DNS. It is by
-// organization, since only those who administer it can use it up.
+// Outgoing limits the outbound requests to identity providers and DNS that an organization triggers. A limit per
+// organization is safe here, because only its administrators can exhaust it.
 var Outgoing = &Throttle{"outgoing", 2 * time.Second, 30}
 
-// Networks names where a request comes from: an IPv4 address; or the 64 bits that one IPv6 customer has, and the site of 48 bits
-// that they belong to: some customers have all of one, with 65,536 networks. What comes from this machine itself is no place: a
-// proxy here that is not trusted stands for everybody.
+// Networks returns the rate limit keys for a client IP address. For IPv4, network is the address itself. For IPv6,
+// network is the /64 prefix that a customer usually has, and site is the /48 prefix, because some customers control all
+// 65,536 networks in it. For a loopback address both are empty, because an untrusted local proxy would represent all
+// clients.
 func Networks(ip string) (network, site string) {
 	address, err := netip.ParseAddr(ip)
 	switch address = address.Unmap().WithZone(""); {
@@ -42,16 +44,17 @@ func Networks(ip string) (network, site string) {
 		return address.String(), ""
 	}
 	prefix := func(bits int) string {
-		masked, _ := address.Prefix(bits) // an IPv6 address has as many
+		masked, _ := address.Prefix(bits) // cannot fail for an IPv6 address
 		return masked.String()
 	}
 	return prefix(64), prefix(48)
 }
 
-// siteShare is how many networks' share a whole site gets.
+// siteShare is the limit of an IPv6 site, as a multiple of the limit of one network.
 const siteShare = 16
 
-// applyThrottle pays, or asks about, a throttle for the networks that a request comes from.
+// applyThrottle calls check, which is take or peek, for the network of ip and then for its site. It returns how long to
+// wait.
 func (l *Limiter) applyThrottle(ip string, t *Throttle, check func(key string, cost, burst time.Duration) time.Duration) time.Duration {
 	network, site := Networks(ip)
 	if network == "" {
@@ -65,7 +68,8 @@ func (l *Limiter) applyThrottle(ip string, t *Throttle, check func(key string, c
 	return wait
 }
 
-// Charge counts one more from the request's place, or says how long it has to wait.
+// Charge counts a request against the throttle for the network of ip. It returns 0 if the request is allowed, and
+// otherwise how long to wait.
 func (l *Limiter) Charge(ip string, t *Throttle) time.Duration {
 	if l == nil {
 		return 0
@@ -77,7 +81,8 @@ func (l *Limiter) Charge(ip string, t *Throttle) time.Duration {
 	return wait
 }
 
-// Peek tells how long the request's place has to wait for something that is charged only when it turns out to be due.
+// Peek is like Charge, but does not count the request. Use it for throttles that are charged only once the outcome is
+// known. A result of zero or less means no wait.
 func (l *Limiter) Peek(ip string, t *Throttle) time.Duration {
 	if l == nil {
 		return 0
@@ -85,7 +90,8 @@ func (l *Limiter) Peek(ip string, t *Throttle) time.Duration {
 	return l.applyThrottle(ip, t, l.peek)
 }
 
-// ChargeOutgoing counts one more of what an organization lets the region ask of others, or says how long it has to wait.
+// ChargeOutgoing counts an outbound request against the organization's Outgoing limit. It returns 0 if the request is
+// allowed, and otherwise how long to wait.
 func (l *Limiter) ChargeOutgoing(organization string) time.Duration {
 	if l == nil {
 		return 0

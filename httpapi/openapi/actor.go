@@ -6,20 +6,20 @@ import (
 	"domicile/internal/api"
 )
 
-// callerKey is where a request carries its caller, authorizerKey who judges that.
+// Context keys for the caller of a request and for the function that authorizes the caller.
 type (
 	callerKey     struct{}
 	authorizerKey struct{}
 )
 
-// SetAuthorizer notes how to find out whether the caller of a request is still let in.
+// SetAuthorizer stores the function that Reauthorize calls to check that the caller still has access.
 func SetAuthorizer(c *gin.Context, authorize func() error) { c.Set(authorizerKey{}, authorize) }
 
-// Reauthorize fails if the caller is not let in any more, for answers that come long after the request.
+// Reauthorize returns an error if the caller no longer has access. Call it before responding to a long-running request.
 func Reauthorize(c *gin.Context) error { return c.MustGet(authorizerKey{}).(func() error)() }
 
-// SetCaller notes in whose name a request acts, once the caller was let in.
+// SetCaller stores the authenticated caller in the request context.
 func SetCaller(c *gin.Context, caller api.Caller) { c.Set(callerKey{}, caller) }
 
-// MustCaller returns the authenticated caller of a request. It panics on a request without one.
+// MustCaller returns the caller that SetCaller stored. It panics if there is none.
 func MustCaller(c *gin.Context) api.Caller { return c.MustGet(callerKey{}).(api.Caller) }

@@ -13,7 +13,7 @@ import (
 	"domicile/text"
 )
 
-// WriteJSON answers with one JSON value. A client that has hung up is no error.
+// WriteJSON writes v as a JSON response. It ignores write errors, which mean that the client has disconnected.
 func WriteJSON(c *gin.Context, status int, contentType string, v any) {
 	write(c, status, contentType, mustMarshal(v))
 }
@@ -24,7 +24,7 @@ func write(c *gin.Context, status int, contentType string, body []byte) {
 	_, _ = c.Writer.Write(body)
 }
 
-// mustMarshal returns the JSON of one of our values, which always has one.
+// mustMarshal returns the JSON encoding of v. It panics on failure, because all of our types can be encoded.
 func mustMarshal(v any) []byte {
 	body, err := json.Marshal(v)
 	if err != nil {
@@ -33,13 +33,15 @@ func mustMarshal(v any) []byte {
 	return body
 }
 
-// Respond is WriteJSON for what a handler of the API has to say. The error is always nil, so that it may end a handler.
+// Respond writes v as an application/json response. It always returns nil, so that a handler can return its result
+// directly.
 func Respond(c *gin.Context, status int, v any) error {
 	WriteJSON(c, status, "application/json", v)
 	return nil
 }
 
-// RespondWithETag is Answer for what is read: a client that has the same bytes already, and says so by their ETag, gets no others.
+// RespondWithETag is like Respond, but adds an ETag. If the request's If-None-Match header matches, it responds with
+// 304 and no body.
 func RespondWithETag(c *gin.Context, v any) error {
 	body := mustMarshal(v)
 	sum := sha256.Sum256(body)
@@ -53,13 +55,13 @@ func RespondWithETag(c *gin.Context, v any) error {
 	return nil
 }
 
-// RespondCreated answers 201 with Location; the error is always nil.
+// RespondCreated writes a 201 response with a Location header. It always returns nil.
 func RespondCreated(c *gin.Context, location string, v any) error {
 	c.Writer.Header()["Location"] = []string{location}
 	return Respond(c, http.StatusCreated, v)
 }
 
-// RespondNoContent answers 204; the error is always nil.
+// RespondNoContent writes a 204 response. It always returns nil.
 func RespondNoContent(c *gin.Context) error {
 	c.Writer.WriteHeader(http.StatusNoContent)
 	return nil

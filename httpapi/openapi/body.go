@@ -12,8 +12,9 @@ import (
 	"domicile/fsm/directory"
 )
 
-// ReadBody reads a JSON body that fits the schema into v. Errors: 415 for another content type, 413 over the bound of the
-// route's class, 400 with the member at fault.
+// ReadBody validates the JSON request body against s and decodes it into v. Its errors map to 415 for another content
+// type, to 413 if the body exceeds the route's limit, and to 400 if the body is invalid, in which case they name the
+// field.
 func ReadBody(c *gin.Context, s *Schema, v any) error {
 	mediaType, _, err := mime.ParseMediaType(c.Request.Header.Get("Content-Type"))
 	if err != nil || mediaType != "application/json" {
@@ -29,11 +30,12 @@ func ReadBody(c *gin.Context, s *Schema, v any) error {
 	return s.Decode(text, v)
 }
 
-// schemaEmptyObject is the only JSON value that a request without a body may have: some clients send it with every POST.
+// schemaEmptyObject matches {}, the only JSON value that is accepted by operations without a body. Some clients send it
+// with every POST.
 var schemaEmptyObject = &Schema{Type: Types{"object"}}
 
-// RejectBody makes a handler of one that reads no body. What somebody sent and we would not read is refused: it was meant to
-// say something.
+// RejectBody wraps a handler that reads no request body. It rejects any body other than {}, because the client's input
+// would otherwise be silently ignored.
 func RejectBody(run Handler) Handler {
 	return func(c *gin.Context) error {
 		text, err := io.ReadAll(c.Request.Body)
@@ -47,7 +49,8 @@ func RejectBody(run Handler) Handler {
 	}
 }
 
-// bodyError explains why a body could not be read: over its bound, or cut short by the client.
+// bodyError converts an error from reading the body, which was either too large or incomplete, into an error for the
+// client.
 func bodyError(err error) error {
 	if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
 		return err

@@ -17,7 +17,8 @@ import (
 	"domicile/text"
 )
 
-// Invoke reads what a request sends and has it done.
+// Invoke parses the path of the request and calls run with a function that decodes the input. If the operation can
+// block, Invoke authorizes the caller again afterward.
 func (r *Route) Invoke(c *gin.Context, run func(ctx context.Context, call api.Call, read func(in any) error) (out any, err error)) (any, error) {
 	call, err := ParseCall(c)
 	if err != nil {
@@ -30,7 +31,7 @@ func (r *Route) Invoke(c *gin.Context, run func(ctx context.Context, call api.Ca
 	return out, err
 }
 
-// Read reads what a request sends.
+// Read decodes the operation's input from the request body or the query string into in.
 func (r *Route) Read(c *gin.Context, in any) error {
 	switch {
 	case r.Request != nil:
@@ -41,7 +42,7 @@ func (r *Route) Read(c *gin.Context, in any) error {
 	return nil
 }
 
-// WriteResult tells what came of a request; out points to it.
+// WriteResult writes the response for a successful operation. out is a pointer to the result.
 func (r *Route) WriteResult(c *gin.Context, out any) error {
 	if r.Response == nil {
 		return RespondNoContent(c)
@@ -60,7 +61,7 @@ func (r *Route) WriteResult(c *gin.Context, out any) error {
 	return Respond(c, r.Status, out)
 }
 
-// resourceID returns by what an address names something: its id, or its name where it has none.
+// resourceID returns the path segment that identifies a resource: its ID, or its name if it has no ID field.
 func resourceID(resource reflect.Value) string {
 	id := resource.FieldByName("ID")
 	if !id.IsValid() {
@@ -69,7 +70,7 @@ func resourceID(resource reflect.Value) string {
 	return url.PathEscape(id.String())
 }
 
-// queryParameters returns the query parameters that are read into a type, in its order.
+// queryParameters returns the query parameters for the fields of the struct type t, in field order.
 func queryParameters(t reflect.Type) []Parameter {
 	var all []Parameter
 	for _, field := range api.FieldsOf(t, nil) {
@@ -84,7 +85,7 @@ func queryParameters(t reflect.Type) []Parameter {
 	return all
 }
 
-// readQuery reads the parameters of a query that are given.
+// readQuery validates the query parameters against s and decodes them into in.
 func (s *Schema) readQuery(c *gin.Context, in any) error {
 	values, errs := s.queryValues(c)
 	text, err := json.Marshal(values)
@@ -94,7 +95,8 @@ func (s *Schema) readQuery(c *gin.Context, in any) error {
 	return directory.JoinErrors(append(errs, s.Decode(text, in))...)
 }
 
-// queryValues returns the properties that the query of a request has, as JSON, and what is wrong with others.
+// queryValues converts the query parameters that s defines to JSON values. It returns an error for each parameter that
+// cannot be converted.
 func (s *Schema) queryValues(c *gin.Context) (given map[string]any, errs []error) {
 	given = make(map[string]any)
 	for _, name := range slices.Sorted(maps.Keys(s.Properties)) {
@@ -116,7 +118,7 @@ func (s *Schema) queryValues(c *gin.Context) (given map[string]any, errs []error
 	return given, errs
 }
 
-// ParseCall returns what a request is about, by its path, and in whose name.
+// ParseCall returns the caller and the validated path parameters of a request.
 func ParseCall(c *gin.Context) (api.Call, error) {
 	call := api.Call{Caller: MustCaller(c)}
 	targets := []*string{&call.ID, &call.ChildID}
@@ -144,7 +146,8 @@ func ParseCall(c *gin.Context) (api.Call, error) {
 	return call, nil
 }
 
-// fillNilSlices makes each list of an answer that is nil an empty one: [] in JSON, never null.
+// fillNilSlices recursively replaces the nil slices in v with empty ones, so that they are encoded as [] instead of
+// null.
 func fillNilSlices(v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Struct:

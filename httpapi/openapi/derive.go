@@ -13,10 +13,10 @@ import (
 	"domicile/text"
 )
 
-// RequestSchema returns the schema of a request that is read into a T: what package api says in its tags.
+// RequestSchema returns the schema of a request body of type T, derived from its struct tags.
 func RequestSchema[T any]() *Schema { return deriveSchema(reflect.TypeFor[T](), false) }
 
-// ResponseSchema returns the schema of an answer that is a T.
+// ResponseSchema returns the schema of a response body of type T.
 func ResponseSchema[T any]() *Schema { return deriveSchema(reflect.TypeFor[T](), true) }
 
 var (
@@ -24,7 +24,7 @@ var (
 	rawType  = reflect.TypeFor[json.RawMessage]()
 )
 
-// deriveSchema derives the schema of a type. A struct with a name is a component of that name.
+// deriveSchema returns the schema of a type. A named struct becomes an OpenAPI component with the same name.
 func deriveSchema(t reflect.Type, isResponse bool) *Schema {
 	if patch, ok := reflect.Zero(t).Interface().(interface{ ZeroValue() any }); ok {
 		s := deriveSchema(reflect.TypeOf(patch.ZeroValue()), isResponse)
@@ -61,7 +61,7 @@ func deriveSchema(t reflect.Type, isResponse bool) *Schema {
 
 func deriveObjectSchema(t reflect.Type, isResponse bool) *Schema {
 	s := &Schema{Name: t.Name(), Type: Types{"object"}, Properties: make(map[string]*Schema)}
-	partial := false // a request may leave any member out, and the schema is that of answers, too
+	partial := false // requests and responses share the schema, and requests may omit any field
 	if marker, ok := t.FieldByName("_"); ok {
 		s.Description = marker.Tag.Get("doc")
 		partial = marker.Tag.Get("is") == "partial"
@@ -76,7 +76,8 @@ func deriveObjectSchema(t reflect.Type, isResponse bool) *Schema {
 	return s
 }
 
-// deriveFieldSchema derives the schema of a field: what its tags do not say of a list they say of its items.
+// deriveFieldSchema returns the schema of a struct field. For a slice, rules about values, such as format and length,
+// apply to its items.
 func deriveFieldSchema(field *api.Field, isResponse bool) *Schema {
 	s := deriveSchema(field.Type, isResponse)
 	s.Description = cmp.Or(field.Tag.Get("doc"), s.Description)
@@ -115,7 +116,7 @@ func deriveFieldSchema(field *api.Field, isResponse bool) *Schema {
 			item.Text = value
 		case "seconds":
 			s.seconds = true
-		case "required": // for the object around it
+		case "required": // handled by the enclosing object
 		case "default":
 			s.Default = mustAtoi(value)
 		default:

@@ -14,11 +14,11 @@ import (
 	"domicile/internal/api"
 )
 
-// object is a JSON object of the document; encoding/json sorts its keys, so the document is the same in every build.
+// object is a JSON object in the document. encoding/json sorts map keys, so the output is deterministic.
 type object map[string]any
 
-// Document writes the OpenAPI 3.1 document of the routes that have an operation, for one region. It fails where two
-// operations have one id.
+// Document generates the OpenAPI 3.1 document for the routes of a region. It returns an error if two operations have
+// the same ID.
 func Document(routes []*Route, region directory.Region) ([]byte, error) {
 	paths := make(map[string]map[string]any)
 	tags := make(map[string]bool)
@@ -74,7 +74,7 @@ func Document(routes []*Route, region directory.Region) ([]byte, error) {
 	})
 }
 
-// tagObjects makes an object with a name of each text.
+// tagObjects returns an OpenAPI tag object for each name.
 func tagObjects(names []string) []object {
 	objects := make([]object, len(names))
 	for i, name := range names {
@@ -83,7 +83,7 @@ func tagObjects(names []string) []object {
 	return objects
 }
 
-// templatePath turns gin's ":id" into OpenAPI's "{id}" and lists the parameters.
+// templatePath converts gin's ":id" syntax to OpenAPI's "{id}", and also returns the path parameters.
 func templatePath(path string) (string, []object) {
 	var parameters []object
 	parts := strings.Split(path, "/")
@@ -122,7 +122,8 @@ func (r *Route) describe(parameters []object) object {
 	return doc
 }
 
-// security lists what lets a caller in: any one will do, and where there is none nobody is asked.
+// security returns the security requirements of the route, any one of which is sufficient. An empty list means that no
+// authentication is required.
 func (r *Route) security() []object {
 	security := []object{}
 	if !r.IsPublic() {
@@ -160,9 +161,9 @@ func (r *Route) responses(hasParameters bool) object {
 	return all
 }
 
-// errorStatuses lists the statuses that the operation of a route may refuse with.
+// errorStatuses returns the error status codes that the operation can respond with.
 func (r *Route) errorStatuses(hasParameters bool) []int {
-	statuses := map[int]bool{http.StatusBadRequest: true} // to a parameter that it does not know
+	statuses := map[int]bool{http.StatusBadRequest: true} // every operation rejects unknown query parameters
 	for _, status := range r.ErrorStatuses {
 		statuses[status] = true
 	}

@@ -8,10 +8,12 @@ import (
 	"time"
 )
 
-// ReadForm reads what an operation wants from the fields of a form. They have the names of the JSON: "email", and "sign_in.require_sso"
-// within an object. A list is a field of several lines, or several fields; one of objects is a table, whose columns are the fields
-// of one name: "auto.roles.group". The last of several fields counts where one value is wanted,
-// so that a hidden field may say what a box means that is not ticked.
+// ReadForm decodes the input of an operation from an HTML form. Form fields have the same names as the JSON fields,
+// with dots for nested objects, as in "sign_in.require_sso".
+//
+// A list is either one multi-line field or a repeated field. A list of objects is a table in which each column is a
+// repeated field, such as "auto.roles.group". If a single-valued field is repeated, the last value wins, so a hidden
+// field can supply the value of an unchecked checkbox.
 func ReadForm[In any](form url.Values) (in In, err error) {
 	s := RequestSchema[In]()
 	text, err := json.Marshal(s.fromForm(form, ""))
@@ -46,7 +48,8 @@ func (s *Schema) fromForm(form url.Values, prefix string) map[string]any {
 	return fields
 }
 
-// parseRows reads a table. A row in which nothing is filled in that a row must have is left out; without any row there is no table.
+// parseRows decodes a list of objects from the columns of a table. It skips rows in which all required fields are
+// empty, and returns nil if no rows remain.
 func (s *Schema) parseRows(form url.Values, prefix string) (rows []map[string]any) {
 	count := 0
 	for name := range s.Properties {
@@ -66,14 +69,15 @@ func (s *Schema) parseRows(form url.Values, prefix string) (rows []map[string]an
 	return rows
 }
 
-// parseFormValue returns the value that somebody typed or chose. An empty field says nothing, unless the value is a text.
+// parseFormValue converts a form value to the type of s. It returns false for an empty value, unless s is a plain
+// string.
 func (s *Schema) parseFormValue(text string) (any, bool) {
 	isString := len(s.Type) > 0 && s.Type[0] == "string"
 	switch {
 	case text == "" && (!isString || s.Format != "" || len(s.Enum) > 0):
 		return nil, false
 	case s.Format == "date-time":
-		if day, err := time.Parse(time.DateOnly, text); err == nil { // a day counts to its end
+		if day, err := time.Parse(time.DateOnly, text); err == nil { // a date without a time means the end of that day
 			return day.AddDate(0, 0, 1), true
 		}
 		return text, true

@@ -11,10 +11,11 @@ import (
 	"domicile/fsm/directory"
 )
 
-// MaxPathID is how many bytes an id in a path may have.
+// MaxPathID is the maximum length of an ID in a path, in bytes.
 const MaxPathID = 128
 
-// PathID reads an id from the path. Whatever cannot be an id names nothing: KindNotFound, never a fault.
+// PathID returns the ID in the named path parameter. A malformed ID cannot identify a resource, so it results in a
+// KindNotFound error.
 func PathID(c *gin.Context, name string) (string, error) {
 	id := c.Param(name)
 	if id == "" || len(id) > MaxPathID || id == "." || id == ".." || strings.ContainsFunc(id, isInvalidIDRune) {
@@ -23,7 +24,8 @@ func PathID(c *gin.Context, name string) (string, error) {
 	return id, nil
 }
 
-// pathName is PathID for what is named by other words than ids.
+// pathName is like PathID for resources that are identified by a name. It returns a KindNotFound error if valid is
+// false.
 func pathName(name string, valid bool) (string, error) {
 	if !valid {
 		return "", directory.Errorf(directory.KindNotFound, "", "there is nothing with this name")
@@ -39,12 +41,14 @@ func isInvalidIDRune(r rune) bool {
 	return r != '-' && r != '_' && r != '.' && r != '~'
 }
 
-// schemaQueryBool is the schema of a truth in a query.
+// schemaQueryBool is the schema of a boolean query parameter.
 var schemaQueryBool = &Schema{Type: Types{"string"}, Enum: []string{"true", "false"}}
 
-// RejectUnknownParameters makes a handler of one whose query may ask for nothing that its operation does not know: who asked for one person's sessions to end must
-// not end everybody's. Parameters of paging pass everywhere, because released clients send them, and so do names that begin with _, which
-// scripts and proxies add. Of all routes, the refusal names the one that knows it.
+// RejectUnknownParameters wraps a handler so that it rejects query parameters that the operation does not define.
+// Ignoring them would be dangerous: a request to end one user's sessions could end those of all users.
+//
+// Paging parameters are always accepted, because released clients send them. So are names that start with "_", which
+// scripts and proxies add. If a route in all takes the parameter in its path, the error suggests that route.
 func RejectUnknownParameters(r *Route, all []*Route, run Handler) Handler {
 	known := map[string]bool{"page_size": true, "page_token": true}
 	for _, p := range r.Query {
@@ -75,7 +79,8 @@ func RejectUnknownParameters(r *Route, all []*Route, run Handler) Handler {
 	}
 }
 
-// suggestRoute tells of the route that does the same for one thing: its address ends as that of r, and has the parameter in it.
+// suggestRoute returns a hint about a route that does the same as r for a single resource, or "" if there is none. The
+// path of such a route ends with the named parameter, followed by the last segment of r's path.
 func (r *Route) suggestRoute(all []*Route, name string) string {
 	end := r.Path[strings.LastIndexByte(r.Path, '/'):]
 	for _, other := range all {

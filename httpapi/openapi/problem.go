@@ -6,7 +6,8 @@ import (
 	"domicile/internal/api"
 )
 
-// StatusError is what HTTP itself refuses, before any service is asked: a media type, a method.
+// StatusError is an error that the HTTP layer detects before it calls a service, such as an unsupported media type or
+// method.
 type StatusError struct {
 	Status int
 	Detail string

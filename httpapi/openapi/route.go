@@ -10,45 +10,47 @@ import (
 	"github.com/gin-gonic/gin"
 )
 
-// Route is an operation of the API as HTTP has it. The schema of the request is also what the body is checked against, so the document
-// cannot promise another shape than the one that is read.
+// Route describes an API operation at the HTTP level. The same request schema is used for the OpenAPI document and for
+// validation, so the two cannot disagree.
 type Route struct {
 	api.Spec
 	Query    []Parameter
-	Request  *Schema // nil: no body
-	Response *Schema // nil: no body
-	HasETag  bool    // answered with an ETag, and 304 to If-None-Match
-	input    *Schema // what is read, from the query or the body; nil: nothing is
+	Request  *Schema // nil if the request has no body
+	Response *Schema // nil if the response has no body
+	HasETag  bool    // whether the route supports ETag and If-None-Match
+	input    *Schema // schema of the query or the body; nil if the operation has no input
 }
 
-// Handler answers one request, or returns why it does not: a *StatusError, a *directory.Error, or a fault of ours.
+// Handler serves a request. If it fails, it returns a *StatusError, a *directory.Error, or any other error, which is
+// treated as internal.
 type Handler func(c *gin.Context) error
 
-// Parameter is one query parameter.
+// Parameter describes a query parameter.
 type Parameter struct {
 	Name        string
 	Description string
 	Schema      *Schema
 }
 
-// IsPublic reports whether no token or key is wanted.
+// IsPublic reports whether the route can be called without an operator token or API key.
 func (r *Route) IsPublic() bool { return r.Scope == "" }
 
-// IsWriteWithoutBody reports whether a route changes something and reads no body for it.
+// IsWriteWithoutBody reports whether the route is a write operation that takes no request body.
 func (r *Route) IsWriteWithoutBody() bool { return r.Request == nil && r.Method != http.MethodGet }
 
-// downloadSchemas are what answers of any length are, by their media.
+// downloadSchemas maps the media types of streamed responses to their schemas.
 var downloadSchemas = map[string]*Schema{
 	"application/octet-stream": {Type: Types{"string"}, Format: "binary"}, "text/csv": {Type: Types{"string"}}, "application/x-ndjson": ResponseSchema[api.Event](),
 	"application/jsonl": ResponseSchema[api.Envelope](), "text/plain": {Type: Types{"string"}},
 }
 
-// csvDescription is what there is to know of each file for spreadsheets.
+// csvDescription is the OpenAPI description of every CSV export.
 const csvDescription = "All rows that the query finds, however many; paging is passed over. CSV as of RFC 4180 in UTF-8, with the names of the JSON in its" +
 	" first line and times in UTC. A text that a spreadsheet would take for a formula, or for another number, has a ' in front, and so has one" +
 	" that begins with a ': take the first ' away to have each text as it was. A connection that ends early is a failed file."
 
-// NewRoute makes the route of an operation: its types say what the query, the body and the answer look like.
+// NewRoute returns the route for an operation. The schemas of the query, request body and response are derived from the
+// operation's types.
 func NewRoute(operation api.Spec) *Route {
 	r := &Route{Spec: operation}
 	none, download := reflect.TypeFor[api.None](), reflect.TypeFor[api.Download]()

@@ -17,14 +17,14 @@ import (
 	"domicile/text"
 )
 
-// Schema is as much of JSON Schema 2020-12 as the API needs: to be written into the OpenAPI document, and to check bodies.
-// An object takes no other members than its properties, unless it is open.
+// Schema is the subset of JSON Schema 2020-12 that the API needs. It is used both in the OpenAPI document and to
+// validate request bodies. An object accepts only the fields in Properties, unless Open is set.
 type Schema struct {
-	nullable    bool               // of a query parameter: one that is empty says something, too
-	seconds     bool               // of an integer: a text may say it as a duration
-	Text        string             `json:"-"` // of a text: its kind, by which package text reads it
-	Name        string             `json:"-"` // of a component; empty for one that is written where it stands
-	Open        bool               `json:"-"` // of an object: other members may be anything, and are checked elsewhere
+	nullable    bool               // for query parameters: an empty value is not treated as absent
+	seconds     bool               // for integers: a duration string is also accepted
+	Text        string             `json:"-"` // for strings: the kind that package text parses the value as
+	Name        string             `json:"-"` // component name; empty for an inline schema
+	Open        bool               `json:"-"` // for objects: unknown fields are allowed, and are validated elsewhere
 	Type        Types              `json:"type,omitempty"`
 	Description string             `json:"description,omitempty"`
 	Format      string             `json:"format,omitempty"`
@@ -41,10 +41,10 @@ type Schema struct {
 	WriteOnly   bool               `json:"writeOnly,omitempty"`
 }
 
-// Types is the type keyword: one name, or several of which any will do.
+// Types is the value of the "type" keyword, which lists one or more allowed types.
 type Types []string
 
-// MarshalJSON writes one name as a string.
+// MarshalJSON encodes a single type as a string, and multiple types as an array.
 func (t Types) MarshalJSON() ([]byte, error) {
 	if len(t) == 1 {
 		return json.Marshal(t[0])
@@ -52,10 +52,10 @@ func (t Types) MarshalJSON() ([]byte, error) {
 	return json.Marshal([]string(t))
 }
 
-// plainSchema is a schema that is written out even though it has a name.
+// plainSchema is a Schema that is always encoded inline, even if it has a name.
 type plainSchema Schema
 
-// MarshalJSON writes a component as a reference to it.
+// MarshalJSON encodes a named schema as a reference to its component, and any other schema inline.
 func (s *Schema) MarshalJSON() ([]byte, error) {
 	if s.Name != "" {
 		return json.Marshal(object{"$ref": "#/components/schemas/" + s.Name})
@@ -63,7 +63,7 @@ func (s *Schema) MarshalJSON() ([]byte, error) {
 	return json.Marshal((*plainSchema)(s))
 }
 
-// collectComponents adds the components that s uses.
+// collectComponents adds s and the schemas nested in it to components, if they have a name.
 func (s *Schema) collectComponents(components map[string]*Schema) {
 	if s == nil {
 		return
@@ -77,11 +77,14 @@ func (s *Schema) collectComponents(components map[string]*Schema) {
 	}
 }
 
-// Decode checks a JSON text against the schema and unmarshals it into v, with each text as the reader of its kind understands it. Errors are
-// KindInvalid, name the member, and have all others that are at fault beside it: an unknown or doubled key, a wrong type, a missing required
-// one. A body that is not JSON or not UTF-8 (RFC 8259 §8.1) is refused for that alone.
+// Decode validates body against the schema, normalizes each string according to its text kind, and unmarshals the
+// result into v.
+//
+// It returns a KindInvalid error that names the first invalid field and lists the others, such as unknown or duplicate
+// keys, wrong types and missing required fields. If body is not valid JSON or not UTF-8 (RFC 8259 §8.1), only that
+// error is reported.
 func (s *Schema) Decode(body []byte, v any) error {
-	if !utf8.Valid(body) { // encoding/json would mend it, to a text that nobody sent
+	if !utf8.Valid(body) { // encoding/json would silently replace the invalid bytes
 		return directory.Errorf(directory.KindInvalid, "", "the body must be UTF-8")
 	}
 	c := validator{dec: json.NewDecoder(bytes.NewReader(body)), body: body}
@@ -96,29 +99,30 @@ func (s *Schema) Decode(body []byte, v any) error {
 		return directory.JoinErrors(c.errs...)
 	}
 	if err := json.Unmarshal(append(c.normalized, body[c.copied:]...), v); err != nil {
-		// The schema let through what the type refuses, such as a number out of range.
+		// The schema allows a value that the Go type cannot hold, such as a number that is out of range.
 		return &directory.Error{Kind: directory.KindInvalid, Detail: "the body holds a value that is not allowed", Err: err}
 	}
 	return nil
 }
 
-// schemaAny is any JSON value.
+// schemaAny matches any JSON value.
 var schemaAny = &Schema{}
 
-// maxErrors is how many faults of one text are told.
+// maxErrors is the maximum number of validation errors that are reported for one request.
 const maxErrors = 20
 
-// validator goes through one JSON text and notes what is wrong with it. Its errors are about what is no JSON: nothing behind that can be read.
+// validator walks a JSON document and collects validation errors. Its methods return an error only for invalid JSON
+// syntax, which makes it impossible to continue.
 type validator struct {
 	dec  *json.Decoder
 	errs []error
 
 	body       []byte
-	normalized []byte // the body up to copied, with what its texts mean
+	normalized []byte // the first copied bytes of body, with normalized values
 	copied     int64
 }
 
-// addError notes what is wrong with a member.
+// addError records a validation error for a field.
 func (c *validator) addError(field, format string, args ...any) {
 	if len(c.errs) < maxErrors {
 		c.errs = append(c.errs, directory.Errorf(directory.KindInvalid, field, format, args...))
@@ -137,7 +141,7 @@ func (c *validator) syntaxError() error {
 	return directory.Errorf(directory.KindInvalid, "", "the body is not valid JSON at byte %d", c.dec.InputOffset())
 }
 
-// validateValue reads one value. What may be anything is not looked into.
+// validateValue reads the next value and validates it against s. If s has no type, any value is accepted.
 func (c *validator) validateValue(s *Schema, field string) error {
 	if len(s.Type) == 0 {
 		var value json.RawMessage
@@ -186,14 +190,14 @@ func (c *validator) validateValue(s *Schema, field string) error {
 	return nil
 }
 
-// replaceValue puts another value in place of the one that was read last, and that begins after an offset.
+// replaceValue replaces the value that was just read, which starts after the given offset.
 func (c *validator) replaceValue(after int64, value any) {
-	start := after + int64(bytes.IndexAny(c.body[after:], `"[`)) // behind a comma or colon, and spaces
+	start := after + int64(bytes.IndexAny(c.body[after:], `"[`)) // skip the comma or colon, and white space
 	c.normalized = append(append(c.normalized, c.body[c.copied:start]...), mustMarshal(value)...)
 	c.copied = c.dec.InputOffset()
 }
 
-// skipValue reads the rest of a value that began with a token.
+// skipValue skips the rest of the value that starts with token.
 func (c *validator) skipValue(token json.Token) (err error) {
 	for depth := 0; ; {
 		switch token {
@@ -261,7 +265,8 @@ func (c *validator) validateArray(s *Schema, field string) error {
 	return err
 }
 
-// validateStringList is array for texts of which one may hold several. What is there again, once it is read, counts once.
+// validateStringList is like validateArray for arrays in which each string may contain several values. It removes
+// duplicates after normalizing the values.
 func (c *validator) validateStringList(s *Schema, field string) error {
 	before := c.dec.InputOffset() - 1
 	var given, normalized []string
@@ -302,7 +307,8 @@ func (c *validator) validateStringList(s *Schema, field string) error {
 	return nil
 }
 
-// validateString returns what a text means, or notes why it means nothing.
+// validateString returns the normalized values in a string. If the string is invalid, it records an error and returns
+// nil.
 func (c *validator) validateString(s *Schema, input, field string, multiple bool) []string {
 	if s.WriteOnly && new(api.Secret).UnmarshalText([]byte(input)) != nil {
 		c.addError(field, "%s is redacted: send the secret, or leave it out to keep it", fieldOrBody(field))
@@ -323,13 +329,13 @@ func (c *validator) validateString(s *Schema, input, field string, multiple bool
 	return nil
 }
 
-// allowsMultiple reports whether a text in a list may stand for several.
+// allowsMultiple reports whether one string in a list may contain several values.
 func (s *Schema) allowsMultiple() bool {
 	kind, _ := text.KindOf(s.Text)
 	return kind.AllowsList() || len(s.Enum) > 0
 }
 
-// parseString understands a text as the kind that it is of.
+// parseString parses and normalizes a string according to the schema's enum, format or text kind.
 func (s *Schema) parseString(input string, multiple bool) (values []string, err error) {
 	kind, _ := text.KindOf(s.Text)
 	var value string
@@ -352,7 +358,7 @@ func (s *Schema) parseString(input string, multiple bool) (values []string, err 
 	return []string{value}, err
 }
 
-// jsonType names the JSON Schema type of a token.
+// jsonType returns the JSON Schema type of a token.
 func jsonType(token json.Token) string {
 	switch token := token.(type) {
 	case json.Delim:
@@ -364,7 +370,7 @@ func jsonType(token json.Token) string {
 		return "string"
 	case bool:
 		return "boolean"
-	case json.Number: // only what is written as an integer is read as one
+	case json.Number: // values such as 1.0 and 1e2 do not count as integers
 		if _, err := token.Int64(); err == nil {
 			return "integer"
 		}
@@ -388,5 +394,5 @@ func fieldOrBody(field string) string {
 	return field
 }
 
-// truncateInput bounds what is repeated of a stranger's words.
+// truncateInput shortens untrusted input before it is included in an error message.
 func truncateInput(s string) string { return directory.Truncate(s, 100) }

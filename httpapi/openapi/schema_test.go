@@ -10,7 +10,7 @@ import (
 	"domicile/internal/api"
 )
 
-// What the schema refuses is refused with the member at fault, not by the type that it would be read into.
+// Invalid values are caught by the schema, which names the field, rather than by unmarshaling into the Go type.
 func TestDecode_namesInvalidField(t *testing.T) {
 	schema := openapi.RequestSchema[api.NewConnection]()
 	for text, field := range map[string]string{
@@ -37,7 +37,7 @@ func TestDecode_namesInvalidField(t *testing.T) {
 	}
 }
 
-// All that is wrong with a text is told at once, each fault at its member, in the order of the text, and not without bound.
+// All validation errors are reported together, in document order and up to a limit. Each error names its field.
 func TestDecode_reportsAllErrors(t *testing.T) {
 	schema := openapi.RequestSchema[api.NewConnection]()
 	for text, fields := range map[string]string{

@@ -16,7 +16,7 @@ var applicationPages = []Page{
 	}},
 }
 
-// applicationList is what applications shows, with the fields of the next one.
+// applicationList is the data for the application list, with empty fields for the form that creates an application.
 type applicationList struct {
 	api.Applications
 	api.ApplicationFields
@@ -27,10 +27,10 @@ func showApplications(v *Request) (any, error) {
 	return applicationList{Applications: all}, err
 }
 
-// applicationSecret is what application-secret shows, once.
+// applicationSecret is the data for the application-secret template, which is shown only once.
 type applicationSecret struct {
 	api.Application
-	Secret string // empty: a public application has none
+	Secret string // empty for a public application
 }
 
 func showApplicationSecret(created api.CreatedApplication, err error) (Result, error) {

@@ -22,8 +22,8 @@ type attributesPage struct {
 
 type attributeRow struct {
 	api.Attribute
-	Schema, Member string // The two parts of a custom attribute's name.
-	AsCustom       bool   // It is withheld with all custom attributes, and cannot be released alone.
+	Schema, Member string // the two parts of a custom attribute's name
+	AsCustom       bool   // withheld because all custom attributes are; cannot be released individually
 }
 
 func showAttributes(v *Request) (any, error) {
@@ -39,7 +39,8 @@ func showAttributes(v *Request) (any, error) {
 	return page, err
 }
 
-// setWithheld adds one name to the organization's list, or removes it. All other entries stay as they are.
+// setWithheld returns an action that adds one name to the organization's withheld attributes, or removes it. Other
+// entries are left unchanged.
 func setWithheld(add bool, attributeMessage, customMessage string) Action {
 	return func(v *Request) (Result, error) {
 		all, err := runOp(v, api.Do.ListAttributes, api.None{})
@@ -64,11 +65,11 @@ func setWithheld(add bool, attributeMessage, customMessage string) Action {
 	}
 }
 
-// attributeView is an attribute of a person, with its value as people read it.
+// attributeView is a user attribute with its value formatted for display.
 type attributeView struct {
 	Name, Value string
 	Withheld    bool
-	Person      actorView // who a manager is, where that is known
+	Person      actorView // for the manager attribute, the user that it refers to, if known
 }
 
 func (v *Request) loadUserAttributes(user string) ([]attributeView, error) {

@@ -15,7 +15,7 @@ var brandPages = []Page{
 
 func showBrand(v *Request) (any, error) { return runOp(v, api.Do.GetBrand, api.None{}) }
 
-// saveBrand keeps the logo where no file was chosen.
+// saveBrand updates the brand. It keeps the current logo if no file was chosen.
 func saveBrand(v *Request) (Result, error) {
 	if v.Form.Get("logo") == "" {
 		v.Form.Del("logo")

@@ -26,13 +26,13 @@ var directorySyncPages = []Page{
 	}},
 }
 
-// directorySyncData is what directorySync shows.
+// directorySyncData is the data for the directory sync page.
 type directorySyncData struct {
 	api.Organization
 	Tokens   []api.ScimToken
 	Clients  []api.ScimClient
-	LastUsed *time.Time    // by any of them; nil: the identity provider has not come yet
-	Provider *idp.Provider // that people sign in through; nil: there is none yet
+	LastUsed *time.Time    // last use of any token; nil if the identity provider has not connected yet
+	Provider *idp.Provider // the identity provider used for sign-in; nil if there is none yet
 	Guides   []idp.Provider
 }
 
@@ -63,7 +63,8 @@ func showDirectorySync(v *Request) (any, error) {
 	return data, err
 }
 
-// findSignInProvider finds the provider that people of the organization sign in through; nil: there is none yet.
+// findSignInProvider returns the identity provider of the organization's first connection, or nil if there is no
+// connection.
 func findSignInProvider(v *Request) (*idp.Provider, error) {
 	connections, err := runOp(v, api.Do.ListConnections, api.None{})
 	if err != nil || len(connections.Connections) == 0 {
@@ -72,14 +73,16 @@ func findSignInProvider(v *Request) (*idp.Provider, error) {
 	return providerForIssuer(connections.Connections[0].Issuer), nil
 }
 
-// newCredentials are shown once, with all that goes into the provider's fields beside them.
+// newCredentials is the data for the page that shows a new token or client secret once, together with the other values
+// to enter at the identity provider.
 type newCredentials struct {
 	Title  string
 	Values []Value
-	Voided int // tokens
+	Voided int // number of older tokens that were revoked
 }
 
-// Value is something to copy. Its name is a text, or the provider's own word.
+// Value is a named value, such as one for the user to copy. Name is either a translatable string or the identity
+// provider's own label.
 type Value struct{ Name, Text string }
 
 func createToken(v *Request) (Result, error) {
@@ -116,7 +119,8 @@ func createClient(v *Request) (Result, error) {
 	return Result{Created: true, File: "new-credentials", Data: newCredentials{Title: "Your new client", Values: values}}, nil
 }
 
-// approvalCode lets a person approve a client on the page that the provider opens.
+// approvalCode is the code with which a user approves a client on the authorization page that the identity provider
+// opens.
 type approvalCode struct {
 	Code    string
 	Expires time.Time

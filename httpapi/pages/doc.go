@@ -1,17 +1,25 @@
-// Package pages is the console in the browser: what each page shows, and what its buttons do, by operations of package console. It knows
-// neither HTTP nor HTML, and decides nothing that the operations do not.
+// Package pages defines the pages of the web console: the data that each page shows and the actions of its buttons.
+// Both are built on the operations of package admin. The package contains no HTTP or HTML handling, and leaves all
+// decisions to the operations.
 //
 // # Forms
 //
-// A template writes a form as plain HTML: <form method="post"> without an action, fields with the names of the API, and a button or a hidden field "do" that
-// names the act. Hidden fields say what the form is about (an id), the others what it says about that. Package ui does the rest for every form:
+// A template writes a form as plain HTML: a <form method="post"> without an action, with fields that are named as in
+// the API. A button or hidden field named "do" selects the Action. Hidden fields identify the resource, and the other
+// fields hold its values. Package ui handles the rest for every form:
 //
-//   - It notes what each field had in it. When the form is sent, the page is rendered again and compared: Visit.Form has for a field that the visitor did not touch
-//     what is there now, and one that somebody else changed, too, is refused with both values. No act looks for that.
-//   - Visit.Untouched names the fields that the visitor left as they were. runForm leaves them out for an operation that takes a patch. For one that takes a
-//     whole thing, start from what is there and lay Request.editedFields(v.Form) over it, so that what the form does not show, or cannot show exactly, stays.
-//   - After a refusal all comes back as it was typed, also a secret, which the page has sealed for an hour. Each fault stands at the field that it names:
-//     return a directory.Error with the field's name in the API, and several with directory.JoinErrors. Templates need neither Value nor error texts.
+//   - It records the initial value of each field. When the form is submitted, the page is rendered again and compared
+//     with those values. For a field that the user did not edit, Request.Form holds the current value. If someone else
+//     also changed an edited field, the form is rejected and both values are shown. Actions do not have to detect such
+//     conflicts.
+//   - Request.Untouched lists the fields that the user did not edit. runForm omits them if the operation takes a patch.
+//     If the operation takes a whole resource, start from the current values and apply Request.editedFields(v.Form) to
+//     them. This preserves values that the form does not show, or cannot show exactly.
+//   - A rejected form is shown again with the values that the user entered. This includes secrets, which are kept in
+//     the page in encrypted form for an hour. Each error appears next to its field, so return a directory.Error with
+//     the field's API name, and combine several errors with directory.JoinErrors. Templates do not have to fill in
+//     submitted values or error messages.
 //
-// The rules for groups have rows that come and go: a form with the attribute data-rows is compared and shown by its own page.
+// The form for group mappings has a variable number of rows. A form like this has the attribute data-rows, and its page
+// compares and redisplays the values itself.
 package pages

@@ -15,13 +15,13 @@ var domainPages = []Page{
 	}},
 }
 
-// domainList is what domains shows.
+// domainList is the data for the domains page.
 type domainList struct {
 	api.Domains
-	Look *api.Domain // that was looked for just now
+	Look *api.Domain // the domain that this request checked, if any
 }
 
-// LookFor returns what was found just now for one of them.
+// LookFor returns the result of the DNS check for the named domain, or nil if this request did not check it.
 func (l domainList) LookFor(name string) *api.DomainLook {
 	if l.Look == nil || l.Look.Name != name {
 		return nil
@@ -48,17 +48,19 @@ func verifyDomain(v *Request) (Result, error) {
 	return Result{File: "domains", Data: domainList{all, &domain}}, err
 }
 
-// confirmPrompt asks whether something is to be done that may sign people out or lock them out.
+// confirmPrompt is the data for a page that asks the user to confirm an action, such as one that may sign users out or
+// lock them out.
 type confirmPrompt struct {
 	Title, Text string
-	About       string             // what it is done to, in the title
-	Preview     *api.SignInPreview // nil: not for the visitor
-	Do          string             // the button that does it
-	Hidden      []Value            // fields that go with it
+	About       string             // name of the affected resource, inserted into Title
+	Preview     *api.SignInPreview // nil if there is no preview or the caller may not see it
+	Do          string             // name of the action that the confirm button runs
+	Hidden      []Value            // hidden fields that are submitted with the confirmation
 	Button      string
 }
 
-// withConfirmation does what a form asks for once somebody has confirmed it: on a page, or in a question of console.js.
+// withConfirmation wraps an action so that it runs only after the user has confirmed it, either on a confirmation page
+// or in a dialog shown by console.js.
 func withConfirmation(prompt confirmPrompt, action Action) Action {
 	return func(v *Request) (Result, error) {
 		if v.Form.Has("sure") {
@@ -80,7 +82,7 @@ func withConfirmation(prompt confirmPrompt, action Action) Action {
 	}
 }
 
-// requireSelection does what a form asks for if somebody is ticked in it.
+// requireSelection wraps an action so that it fails unless at least one user is selected in the given form field.
 func requireSelection(field string, action Action) Action {
 	return func(v *Request) (Result, error) {
 		if !v.Form.Has(field) {
@@ -90,7 +92,7 @@ func requireSelection(field string, action Action) Action {
 	}
 }
 
-// previewSignInChange returns whom a change would lock out; nil if the visitor may not see that.
+// previewSignInChange returns the users that a change would lock out, or nil if the caller may not see the preview.
 func previewSignInChange(v *Request, change api.SignInTrial) (*api.SignInPreview, error) {
 	if !api.Do.PreviewSignIn.Allows(v.Caller) {
 		return nil, nil

@@ -7,7 +7,8 @@ import (
 	"strings"
 )
 
-// encodeForm writes what the API says as the fields of a form, which runForm reads: lists of texts have a line for each.
+// encodeForm converts an API value to form fields that runForm can read. A list of strings becomes a single field with
+// one line for each item.
 func encodeForm(value any) url.Values {
 	data, err := json.Marshal(value)
 	if err != nil {

@@ -8,12 +8,12 @@ var groupPages = []Page{
 	{Path: "/groups", Title: "Groups", File: "groups", Group: "Access", Requires: api.Do.ListGroups, Show: showGroups},
 }
 
-// groupList is what groups shows.
+// groupList is the data for the groups page.
 type groupList struct {
 	api.Groups
 	Search  string
 	Next    string
-	Waiting bool // they give nothing yet
+	Waiting bool // group mappings are on hold, so groups grant no access yet
 }
 
 func showGroups(v *Request) (any, error) {

@@ -29,14 +29,15 @@ var regionKeyPages = []Page{
 
 var revokeKeyPrompt = confirmPrompt{Title: "Revoke the key “%s”?", Text: "Programs that use it lose access at once.", Button: "Revoke"}
 
-// keyToRevoke is what revoke-key shows.
+// keyToRevoke is the data for the revoke-key template.
 type keyToRevoke struct {
 	api.KeyDescendants
 	ID, Name string
-	OfRegion bool // Its descendants may belong to any organization.
+	OfRegion bool // true for a region key, whose descendants may belong to any organization
 }
 
-// confirmRevokeKey revokes a key after a confirmation. If the key has created others, it lists them and asks whether to revoke them too.
+// confirmRevokeKey returns an action that revokes an API key after confirmation. If the key has created other keys or
+// links, the action lists them and asks whether to revoke them too.
 func confirmRevokeKey(list api.Operation[api.None, api.KeyDescendants], revoke api.Operation[api.KeyRevocation, api.None]) Action {
 	return func(v *Request) (Result, error) {
 		id := v.Form.Get("id")
@@ -62,10 +63,10 @@ func revokeKey(revoke api.Operation[api.KeyRevocation, api.None], cascade bool) 
 	}
 }
 
-// permissionSubject is something that a key may read or change.
+// permissionSubject is a kind of resource that an API key can be allowed to read or write.
 type permissionSubject struct{ ID, Title string }
 
-// permissionSubjects are those of an organization's keys, and after them those of the region's only.
+// permissionSubjects lists the subjects for organization keys first, followed by those that only region keys can have.
 var permissionSubjects = []permissionSubject{
 	{"organizations", "The organization"}, {"sign-in", "Single sign-on"}, {"domains", "Domains"}, {"directory-sync", "Directory sync"},
 	{"people", "People"}, {"owners", "Owners"}, {"sessions", "Sessions"}, {"teams", "Teams and groups"}, {"logs", "Logs"}, {"keys", "API keys"},
@@ -75,11 +76,11 @@ var permissionSubjects = []permissionSubject{
 
 const organizationSubjectCount = 11
 
-// keyList is what keys shows.
+// keyList is the data for the API keys page.
 type keyList struct {
 	api.Keys
 	Subjects []permissionSubject
-	Links    *api.SetupLinks // nil: those of a region have none
+	Links    *api.SetupLinks // nil on the region's page, which has no setup links
 }
 
 func showOrganizationKeys(v *Request) (any, error) {
@@ -96,10 +97,10 @@ func showRegionKeys(v *Request) (any, error) {
 	return keyList{keys, permissionSubjects, nil}, err
 }
 
-// keySecret is what key shows, once.
+// keySecret is the data for the key template, which shows a new API key or setup link only once.
 type keySecret struct {
 	Name, Secret string
-	Link         bool // it is to be opened, not sent along
+	Link         bool // true if Secret is a setup link rather than an API key
 }
 
 func showKey(created api.CreatedKey, err error) (Result, error) {

@@ -5,13 +5,14 @@ import (
 	"domicile/internal/api"
 )
 
-// accessExplanation says why somebody does not have a role or a place in a team.
+// accessExplanation explains why a user lacks a role or team membership.
 type accessExplanation struct {
 	api.AccessExplanation
-	What string // the role or the team, as it was asked for
+	What string // the role or team, as it was entered
 }
 
-// explainAccess explains a role or a team that the visitor names. A role may be named as the page shows it, in the visitor's language.
+// explainAccess explains why the user does or does not have the named role or team. A role may also be given by its
+// translated name, as the page shows it.
 func (p *personData) explainAccess(v *Request, roleOrTeam string) (*accessExplanation, error) {
 	query := api.ExplanationQuery{Of: roleOrTeam}
 	for _, role := range append([]string{"member"}, p.Roles...) {

@@ -28,23 +28,23 @@ var regionLogPages = []Page{
 	{Path: "/audit", Title: "Audit log", File: "audit", Requires: api.Do.ListRegionAudit, Show: showAuditLog, Download: downloadLog(api.Do.SaveRegionAudit)},
 }
 
-// downloadLog returns all that a page of a log was asked for.
+// downloadLog returns a function that downloads all log entries that match the page's filters.
 func downloadLog[In any](o api.Operation[In, api.Download]) func(*Request) (api.Download, error) {
 	return func(v *Request) (api.Download, error) { return runForm(v, o, v.Query) }
 }
 
-// logPage is a page of a log.
+// logPage is the data for one page of a log.
 type logPage[T any] struct {
 	Rows   []T
 	Next   string
-	First  bool // the newest rows: they update by themselves
+	First  bool // true on the first page, which refreshes automatically
 	Asked  map[string]string
-	Counts api.SyncCounts // of the sync log
-	Oldest *time.Time     // how far back the log reaches; nil: it is empty, or not known
-	Save   string         // address of all that was asked for, as a file
+	Counts api.SyncCounts // set only for the sync log
+	Oldest *time.Time     // time of the oldest entry; nil if the log is empty or the time is unknown
+	Save   string         // URL for downloading all matching entries as CSV
 }
 
-// Searched reports whether the rows are only those that somebody asked for.
+// Searched reports whether any query parameter is set, so that the page may show only some of the entries.
 func (l logPage[T]) Searched() bool {
 	for _, value := range l.Asked {
 		if value != "" {
@@ -66,13 +66,14 @@ func newLogPage[T any](v *Request, path string, rows []T, next api.NextPage) log
 	}
 }
 
-// syncLogRow is a row of the sync log with who sent it.
+// syncLogRow is a sync log entry with the actor that sent the request.
 type syncLogRow struct {
 	api.SyncRow
 	Who actorView
 }
 
-// lookupSender returns who sent a request. What the organization calls its identity provider is in the row.
+// lookupSender returns the actor that sent a request. If the organization has set a name for its identity provider,
+// that name is taken from the entry.
 func (v *Request) lookupSender(row *api.SyncRow, cache map[string]actorView) actorView {
 	if directory.IsProviderActor(row.Actor) && row.Principal != directory.DefaultPrincipal {
 		return actorView{Name: row.Principal}
@@ -91,14 +92,14 @@ func showSyncLog(v *Request) (any, error) {
 	return page, err
 }
 
-// syncRowData is what syncRow shows.
+// syncRowData is the data for the page of a single sync log entry.
 type syncRowData struct {
 	syncLogRow
-	About    string             // address of the page of whom or what it is about; empty: there is none any more
-	Document string             // indented
-	Curl     string             // the same request again; empty where its text is not known
-	Now      *api.ScimRehearsal // what it would do now, where that was asked for
-	Answer   string             // that the identity provider would get, indented
+	About    string             // URL of the affected user's or group's page; empty if it no longer exists
+	Document string             // indented JSON
+	Curl     string             // curl command that repeats the request; empty if the request body is unknown
+	Now      *api.ScimRehearsal // result of replaying the request as a dry run; nil unless requested
+	Answer   string             // response body of the dry run, as indented JSON
 }
 
 func showSyncRow(v *Request) (any, error) {
@@ -110,7 +111,8 @@ func showSyncRow(v *Request) (any, error) {
 	return syncRowData{syncLogRow: syncLogRow{row, v.lookupSender(&row, make(map[string]actorView))}, About: v.syncResourceURL(&row), Document: indentJSON(row.Document), Curl: curlCommand(row, organization.SCIMBase)}, err
 }
 
-// syncResourceURL returns the address of the page of whom or what a request was about; empty: there is none any more.
+// syncResourceURL returns the URL of the page for the user or group that a request affected, or "" if the resource no
+// longer exists.
 func (v *Request) syncResourceURL(row *api.SyncRow) string {
 	if row.Resource != "Group" {
 		return v.lookupActor("user:"+row.ResourceID, make(map[string]actorView)).URL
@@ -144,7 +146,8 @@ func indentJSON(document json.RawMessage) string {
 	return text.String()
 }
 
-// curlCommand writes a request for a command line, as far as the log has its text: a successful PATCH leaves what was stored, not what was sent.
+// curlCommand returns a curl command that repeats a logged request, or "" if the log does not have enough information.
+// For example, the log of a successful PATCH holds the stored resource and not the request body.
 func curlCommand(row api.SyncRow, base string) string {
 	hasBody := row.Method == http.MethodPost || row.Method == http.MethodPut || row.Method == http.MethodPatch && row.Outcome == "failed"
 	if base == "" || row.Resource == "" || hasBody && row.Document == nil || !hasBody && row.Method != http.MethodDelete {
@@ -162,7 +165,7 @@ func curlCommand(row api.SyncRow, base string) string {
 	return command
 }
 
-// signInRow is a row of the log of sign-ins with its reason in words.
+// signInRow is a sign-in log entry with a human-readable refusal reason.
 type signInRow struct {
 	api.SignInRow
 	Why string

@@ -7,7 +7,7 @@ import (
 	"domicile/internal/ui"
 )
 
-// Why something was taken away is said in every language.
+// The reasons for a loss of access are translated into every language.
 func TestLosses_areTranslated(t *testing.T) {
 	for _, l := range ui.New().Languages()[1:] {
 		for _, text := range directory.LossFormats {

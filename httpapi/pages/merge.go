@@ -9,11 +9,12 @@ import (
 	"domicile/internal/collections"
 )
 
-// mappingMerger puts what others have changed into a draft that was begun before. What both changed stays as the draft has it, and is a clash.
+// mappingMerger merges concurrent changes by others into a draft of the group mappings. If both sides changed a field,
+// the draft's value is kept and a conflict is recorded.
 type mappingMerger struct{ conflicts []error }
 
-// merge returns a draft with what was changed since in the rules that it was made from. Without these, because they are not kept any more, no rule
-// is taken away.
+// merge performs a three-way merge, applying the changes between base and current to the draft in mine. If base is nil
+// because that version is no longer stored, no mappings are removed.
 func (m *mappingMerger) merge(base, mine, current *api.AccessFields) api.AccessFields {
 	if base == nil {
 		base = &api.AccessFields{Waiting: mine.Waiting, OwnerByGroup: mine.OwnerByGroup}
@@ -51,7 +52,7 @@ func mergeValue[T comparable](m *mappingMerger, field string, base, mine, curren
 	return mine
 }
 
-// mergeSet merges lists whose order says nothing.
+// mergeSet performs a three-way merge of lists whose order does not matter.
 func mergeSet[T comparable](base, mine, current []T) []T {
 	merged := slices.DeleteFunc(slices.Clone(mine), func(row T) bool { return slices.Contains(base, row) && !slices.Contains(current, row) })
 	for _, row := range current {
@@ -62,7 +63,8 @@ func mergeSet[T comparable](base, mine, current []T) []T {
 	return merged
 }
 
-// stripRoleMappings and stripTeamMappings leave out what answers say besides.
+// stripRoleMappings and stripTeamMappings remove the informational fields that responses add, so that mappings can be
+// compared.
 func stripRoleMappings(mappings []api.GroupRole) []api.GroupRole {
 	return collections.Map(mappings, func(r api.GroupRole) api.GroupRole { return api.GroupRole{Group: r.Group, Role: r.Role} })
 }

@@ -9,7 +9,7 @@ var movePages = []Page{
 	}},
 }
 
-// moveData is what showMove shows.
+// moveData is the data for the hosting region page.
 type moveData struct {
 	api.MoveStatus
 	MayConsent bool

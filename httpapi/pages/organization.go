@@ -2,7 +2,7 @@ package pages
 
 import "slices"
 
-// OrganizationPages are the pages about one organization, as the menu has them.
+// OrganizationPages lists the pages of an organization, in menu order.
 var OrganizationPages = slices.Concat(
 	overviewPages,
 	peoplePages,

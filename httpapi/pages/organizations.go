@@ -12,7 +12,7 @@ var organizationListPages = []Page{
 	}},
 }
 
-// organizationList is what organizations shows.
+// organizationList is the data for the list of organizations.
 type organizationList struct {
 	api.Organizations
 	Search string
@@ -29,7 +29,7 @@ func createOrganization(v *Request) (Result, error) {
 	return Result{Text: "%s was created.", Args: []any{created.Name}, Redirect: "/organizations"}, err
 }
 
-// withFormOrganization is the visit of a page about the organization that a form names.
+// withFormOrganization returns a copy of the request that is scoped to the organization in the form's "id" field.
 func withFormOrganization(v *Request) *Request {
 	scoped := *v
 	scoped.Organization = Organization{ID: v.Form.Get("id")}

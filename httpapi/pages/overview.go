@@ -14,15 +14,16 @@ var overviewPages = []Page{
 	{Path: "", Title: "Overview", File: "overview", Requires: api.Do.ListUsers, APICall: api.Do.GetOrganization, Show: showOverview},
 }
 
-// overviewData is what overview shows: the way to an organization that is set up, and how it is, as far as the visitor may know.
+// overviewData is the data for the overview page: the organization's setup checklist, warnings and health, limited to
+// what the caller may see.
 type overviewData struct {
 	Steps    []Step
 	Warnings []Warning
 	Health   []Health
-	All      bool // the visitor may see every step
+	All      bool // whether the caller may see every step
 }
 
-// Step is one of those to an organization that is set up.
+// Step is an item in an organization's setup checklist.
 type Step struct {
 	Title string
 	Text  string
@@ -30,23 +31,23 @@ type Step struct {
 	URL   string
 }
 
-// Warning is something that should be fixed soon.
+// Warning is a problem that should be fixed soon.
 type Warning struct {
 	Text  string
-	About string // in the text; empty: nothing is
+	About string // value to insert into Text; empty if Text has no placeholder
 	URL   string
 }
 
-// Health says how something is.
+// Health is the status of sign-in or directory sync.
 type Health struct {
 	Title string
 	URL   string
-	Last  *time.Time // that it worked; nil: never
-	Wrong *time.Time // that it failed, if that was within a day and nothing says that it is over; nil: all is well
-	Why   string     // it failed, in the visitor's language
+	Last  *time.Time // time of the last success; nil if there has been none
+	Wrong *time.Time // time of an unresolved failure within the last day; nil if there is none
+	Why   string     // reason for the failure, in the user's language
 }
 
-// Ready reports whether all is done.
+// Ready reports whether all setup steps are complete.
 func (o overviewData) Ready() bool {
 	return o.All && !slices.ContainsFunc(o.Steps, func(s Step) bool { return !s.Done })
 }
@@ -113,7 +114,7 @@ func (o *overviewData) checkSignIn(v *Request) error {
 	return o.checkSignInHealth(v, connections)
 }
 
-// checkConnection warns of what is wrong with one, or still missing.
+// checkConnection adds warnings for a connection that has problems or has not been used yet.
 func (o *overviewData) checkConnection(v *Request, c *connectionDetails) {
 	pageURL := v.URL("/sign-in")
 	if c.Enabled && c.EndsSoon() {
@@ -130,7 +131,8 @@ func (o *overviewData) checkConnection(v *Request, c *connectionDetails) {
 	}
 }
 
-// checkConnectionRequests says where the operator has answered, and somebody has to go on.
+// checkConnectionRequests adds a warning for each connection request that the operator has reviewed and that now needs
+// action from the organization.
 func (o *overviewData) checkConnectionRequests(v *Request) error {
 	requests, err := pendingRequests(v)
 	for _, r := range requests {
@@ -144,7 +146,8 @@ func (o *overviewData) checkConnectionRequests(v *Request) error {
 	return err
 }
 
-// checkAlerts warns of what else an owner has a mail about.
+// checkAlerts adds warnings for the other problems that owners are emailed about: large losses of access and failing
+// webhooks.
 func (o *overviewData) checkAlerts(v *Request) error {
 	losses, err := runOp(v, api.Do.ListLosses, api.Paging{PageSize: 1})
 	if err != nil {
@@ -168,7 +171,7 @@ func (o *overviewData) warn(text, url string) {
 	o.Warnings = append(o.Warnings, Warning{Text: text, URL: url})
 }
 
-// ownersNeedProvider reports whether everybody who may repair sign-in depends on the identity provider to get in.
+// ownersNeedProvider reports whether all users who could repair single sign-on need the identity provider to sign in.
 func ownersNeedProvider(v *Request, organization api.Organization) (bool, error) {
 	addresses := organization.BreakGlass
 	if organization.Root != nil {
@@ -182,8 +185,8 @@ func ownersNeedProvider(v *Request, organization api.Organization) (bool, error)
 	return !slices.ContainsFunc(owners.Users, func(u api.User) bool { return u.Active && u.Source == "invited" && !organization.SignIn.RequireSSO }), err
 }
 
-// checkSignInHealth says when somebody last signed in. Something is wrong with a connection when the last person who tried it was refused for a reason that
-// somebody has to fix.
+// checkSignInHealth adds the time of the last sign-in. It reports a connection as failing if the last attempt to use it
+// was refused for a reason that an administrator has to fix.
 func (o *overviewData) checkSignInHealth(v *Request, connections []connectionDetails) error {
 	health := Health{Title: "Sign-ins", URL: v.URL("/sign-ins")}
 	succeeded, err := runOp(v, api.Do.ListSignIns, api.SignInQuery{Outcome: "signed_in", Paging: api.Paging{PageSize: 200}})
@@ -210,7 +213,7 @@ func (o *overviewData) checkSignInHealth(v *Request, connections []connectionDet
 	return nil
 }
 
-// withinLastDay returns a time unless it is more than a day ago.
+// withinLastDay returns t if it is at most a day old, and nil otherwise.
 func withinLastDay(t *time.Time) *time.Time {
 	if t == nil || time.Since(*t) > 24*time.Hour {
 		return nil
@@ -242,8 +245,8 @@ func (o *overviewData) checkDirectorySync(v *Request) error {
 	return err
 }
 
-// findUnresolvedSyncFailure finds the newest failure of directory sync within a day after which nothing succeeded about the same person or group; nil:
-// there is none.
+// findUnresolvedSyncFailure returns the newest directory sync failure of the last day that was not followed by a
+// successful request for the same user or group. It returns nil if there is none.
 func findUnresolvedSyncFailure(v *Request) (*api.SyncRow, error) {
 	failed, err := runOp(v, api.Do.ListSyncLog, api.SyncQuery{Outcome: "failed", Paging: api.Paging{PageSize: 10}})
 	if err != nil {

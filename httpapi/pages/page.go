@@ -20,66 +20,66 @@ import (
 
 // Page is one page of the console.
 type Page struct {
-	Path     string    // below the address of its organization, or of the region
-	Title    string    // in English, as of the catalogue of texts
-	File     string    // of its template, see ui.Console
-	Group    string    // of the menu that lists it; noMenu: none does
-	Requires Operation // a visitor who may run this operation sees the page
-	APICall  Operation // the operation of the API that says the same, where it is another one
+	Path     string    // relative to the root URL of the organization or region
+	Title    string    // in English, which is the key for translations
+	File     string    // template name; see ui.Console
+	Group    string    // menu group, or noMenu to hide the page from the menu
+	Requires Operation // only callers who may run this operation can see the page
+	APICall  Operation // the API operation that returns the same data, if it differs from Requires
 	Show     func(*Request) (any, error)
-	Actions  map[string]Action // what its buttons do, each by its value of the field "do"
+	Actions  map[string]Action // button actions, keyed by the value of the form field "do"
 
-	Download func(*Request) (api.Download, error) // what it lists as a file, at its path with .csv; nil: there is none
+	Download func(*Request) (api.Download, error) // serves the page's list at Path + ".csv"; nil if there is no download
 
-	CallsExternalHost bool // some of them ask identity providers or DNS, which an organization may only so often
+	CallsExternalHost bool // some actions contact identity providers or DNS, which is rate limited per organization
 }
 
-// Operation is an operation: it knows who may run it, and where it is.
+// Operation is the part of an API operation that pages need: its permission check and its endpoint.
 type Operation interface {
 	Allows(api.Caller) bool
 	Endpoint(organization, id string) string
 }
 
-// Action does what a form asks for. It returns a *directory.Error where something has to be corrected.
+// Action handles a form submission. It returns a *directory.Error if the user has to correct the input.
 type Action func(*Request) (Result, error)
 
-// Result is the result of a form.
+// Result is the outcome of an Action.
 type Result struct {
-	Text         string           // what to tell, in English, as of the catalogue of texts
-	Args         []any            // values in it; a Saying is told in the reader's language, too
-	Redirect     string           // path of the next page, as of Page.Path; empty: the same one again
-	UndoPath     string           // path of the page that takes it back; empty: none does
-	ConflictPath string           // path of the page of what stands in the way of a refused form; empty: there is none
-	Data         any              // shown in place of another page, once: what the template gets as its data
-	File         string           // and the template
-	Created      bool             // the form made what is shown: when the browser sends it again to show the page again, nothing more is to be made
-	TestSignIn   *TestSignInSetup // a test of sign-in that begins at the identity provider
+	Text         string           // success message in English, which is the key for translations
+	Args         []any            // format arguments for Text; an APIMessage is translated too
+	Redirect     string           // path of the next page, in the form of Page.Path; empty for the same page
+	UndoPath     string           // path of the page that undoes the action, if any
+	ConflictPath string           // if the form is rejected, path of the conflicting resource's page, if any
+	Data         any              // if set, template data for a page that is shown once instead of a redirect
+	File         string           // template for Data
+	Created      bool             // the action created the resource in Data, so resubmitting the form must not create another
+	TestSignIn   *TestSignInSetup // if set, a test sign-in to start at the identity provider
 }
 
-// APIMessage is what the API says in English.
+// APIMessage is an English message from the API, which is translated before it is shown.
 type APIMessage string
 
-// TestSignInSetup is a sign-in that is only a test: a throw-away ledger, and the connection that is in force there.
+// TestSignInSetup is the environment of a test sign-in: a temporary ledger, and the connection that is active in it.
 type TestSignInSetup struct {
 	Ledger     *connection.Sandbox
-	TargetID   string // id of the request or connection that is tested
+	TargetID   string // ID of the connection request or connection under test
 	Connection string
 }
 
-// Request is somebody's request for a page.
+// Request is a request for a console page.
 type Request struct {
 	context.Context
 	Console      *admin.Service
 	Caller       api.Caller
-	Organization Organization // whose page it is; zero for one of the region
-	ID           string       // of what the page is about, as its path has it
-	Language     *ui.Language // that the visitor reads
+	Organization Organization // the page's organization; zero for the region's pages
+	ID           string       // resource ID from the page's path
+	Language     *ui.Language // the user's language
 	Query        url.Values
-	Form         url.Values // empty unless a form was sent
-	Untouched    []string   // fields of it that the visitor left as they were
+	Form         url.Values // empty unless a form was submitted
+	Untouched    []string   // form fields that the user did not edit
 }
 
-// Organization is the one that a page belongs to.
+// Organization is the organization that a page belongs to.
 type Organization struct {
 	ID        string
 	Slug      string
@@ -87,10 +87,10 @@ type Organization struct {
 	Suspended bool
 }
 
-// URL returns the address of a page.
+// URL returns the URL of the page at path, in the same organization or region as the request.
 func (v *Request) URL(path string) string { return Root(v.Organization.Slug) + path }
 
-// Root returns the address below which an organization's pages are, or those of the region.
+// Root returns the root URL of an organization's pages, or of the region's pages if slug is empty.
 func Root(slug string) string {
 	if slug == "" {
 		return "/region"
@@ -98,7 +98,7 @@ func Root(slug string) string {
 	return "/console/" + url.PathEscape(slug)
 }
 
-// APIEndpoint returns the call of the API that says the same as a page, with the address of the region.
+// APIEndpoint returns the method and URL of the API request that returns the same data as the page.
 func (v *Request) APIEndpoint(page *Page, regionURL string) string {
 	op := page.Requires
 	if page.APICall != nil {
@@ -108,7 +108,8 @@ func (v *Request) APIEndpoint(page *Page, regionURL string) string {
 	return method + " " + regionURL + path
 }
 
-// NewCall says who asks, and what about: the organization of the page, and what ids name within it.
+// NewCall returns an api.Call with the request's caller and organization. The optional IDs identify a resource and a
+// resource nested in it.
 func (v *Request) NewCall(ids ...string) api.Call {
 	call := api.Call{Caller: v.Caller, Organization: v.Organization.ID}
 	for i, id := range []*string{&call.ID, &call.ChildID} {
@@ -119,13 +120,13 @@ func (v *Request) NewCall(ids ...string) api.Call {
 	return call
 }
 
-// runOp runs an operation about the organization of the page, and about what ids name within it.
+// runOp runs an operation in the page's organization, on the resource that ids identify.
 func runOp[In, Out any](v *Request, o api.Operation[In, Out], in In, ids ...string) (Out, error) {
 	return api.Run(v, v.Console, o, v.NewCall(ids...), in)
 }
 
-// runForm is ask with what a form or a query says, by the names of the API. An operation that changes only what it is told hears of the visitor's
-// form only what they touched.
+// runForm is like runOp, but decodes the input from form or query values that use the API's field names. If the
+// operation takes a patch and values is the submitted form, only the fields that the user edited are sent.
 func runForm[In, Out any](v *Request, o api.Operation[In, Out], values url.Values, ids ...string) (out Out, err error) {
 	_, isPatch := any(*new(In)).(interface{ ZeroValue() any })
 	if isPatch && reflect.ValueOf(values).Pointer() == reflect.ValueOf(v.Form).Pointer() {
@@ -138,8 +139,8 @@ func runForm[In, Out any](v *Request, o api.Operation[In, Out], values url.Value
 	return runOp(v, o, in, ids...)
 }
 
-// buttonAction is a button that runs an operation without input, and tells done. The ids of the operation are that of the page, if it has one, and
-// then the values of these fields of the form.
+// buttonAction returns an action that runs an operation without input and returns result. The operation's IDs are the
+// page's resource ID, if it has one, followed by the values of the named form fields.
 func buttonAction[Out any](o api.Operation[api.None, Out], result Result, fields ...string) Action {
 	return func(v *Request) (Result, error) {
 		_, err := runOp(v, o, api.None{}, v.resourceIDs(fields)...)
@@ -147,7 +148,7 @@ func buttonAction[Out any](o api.Operation[api.None, Out], result Result, fields
 	}
 }
 
-// formAction is press for an operation whose input is the form.
+// formAction is like buttonAction, but passes the form as the operation's input.
 func formAction[In, Out any](o api.Operation[In, Out], result Result, fields ...string) Action {
 	return func(v *Request) (Result, error) {
 		_, err := runForm(v, o, v.Form, v.resourceIDs(fields)...)
@@ -163,7 +164,7 @@ func (v *Request) resourceIDs(fields []string) []string {
 	return ids
 }
 
-// editedFields returns what a form says without the fields that the visitor left as they were.
+// editedFields returns a copy of values without the fields that the user did not edit.
 func (v *Request) editedFields(values url.Values) url.Values {
 	edited := maps.Clone(values)
 	for _, field := range v.Untouched {
@@ -172,7 +173,7 @@ func (v *Request) editedFields(values url.Values) url.Values {
 	return edited
 }
 
-// nextPageURL returns the address of the next page of a list: this one, from another row on. Empty: there is none.
+// nextPageURL returns the URL of the next page of a list with the same query, or "" if this is the last page.
 func (v *Request) nextPageURL(path string, page api.NextPage) string {
 	if page.NextPageToken == "" {
 		return ""
@@ -185,10 +186,10 @@ func (v *Request) nextPageURL(path string, page api.NextPage) string {
 	return v.URL(path) + "?" + query.Encode()
 }
 
-// actorView is an actor as pages show it: a person with a name and a link, or else a kind of actor.
+// actorView is an actor as it is shown on a page: either a user with a name and a link, or only the kind of actor.
 type actorView struct{ Name, URL, Kind string }
 
-// lookupActor finds out who did something. Names are asked for once.
+// lookupActor returns the display form of an actor. It caches the result, so that each name is looked up only once.
 func (v *Request) lookupActor(actor string, cache map[string]actorView) actorView {
 	view, ok := cache[actor]
 	if ok {
@@ -204,7 +205,8 @@ func (v *Request) lookupActor(actor string, cache map[string]actorView) actorVie
 	return view
 }
 
-// newActorView describes an actor without a name. A deleted person has only an id.
+// newActorView returns the display form of an actor without looking up its name. A user is shown by ID, which is all
+// that is known of a deleted user.
 func newActorView(actor string) actorView {
 	kind, id, _ := strings.Cut(actor, ":")
 	switch {
@@ -216,10 +218,10 @@ func newActorView(actor string) actorView {
 	return actorView{Kind: kind}
 }
 
-// noMenu is the group of pages that the menu leaves out.
+// noMenu is the Group of pages that do not appear in the menu.
 const noMenu = "-"
 
-// Home returns the address of the first page of the menu that somebody may open; "/" where there is none.
+// Home returns the URL of the first page in the menu that the caller may open, or "/" if there is none.
 func Home(all []Page, caller api.Caller, slug string) string {
 	for i := range all {
 		if all[i].Group != noMenu && all[i].Requires.Allows(caller) {
@@ -229,7 +231,8 @@ func Home(all []Page, caller api.Caller, slug string) string {
 	return "/"
 }
 
-// ForbiddenFunc returns whether somebody may not open the page at a path; nil where they may open all.
+// ForbiddenFunc returns a function that reports whether the page at a path is forbidden to the caller. It returns nil
+// if the caller may open every page.
 func ForbiddenFunc(all []Page, caller api.Caller, slug string) func(path string) bool {
 	if !slices.ContainsFunc(all, func(page Page) bool { return !page.Requires.Allows(caller) }) {
 		return nil
@@ -240,14 +243,14 @@ func ForbiddenFunc(all []Page, caller api.Caller, slug string) func(path string)
 	}
 }
 
-// matches reports whether a page is at a path.
+// matches reports whether path matches the page's Path, in which :id stands for any single segment.
 func (p *Page) matches(path string) bool {
 	prefix, _, hasID := strings.Cut(p.Path, ":id")
 	id, hasPrefix := strings.CutPrefix(path, prefix)
 	return path == p.Path || hasID && hasPrefix && id != "" && !strings.Contains(id, "/")
 }
 
-// Menu lists the pages that the visitor may see.
+// Menu returns the menu of the pages that the caller may see.
 func (v *Request) Menu(all []Page, current *Page) []ui.Menu {
 	var menu []ui.Menu
 	for i := range all {

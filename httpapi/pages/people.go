@@ -28,21 +28,22 @@ var peoplePages = []Page{
 	}},
 }
 
-// peopleList is what people shows.
+// peopleList is the data for the list of users.
 type peopleList struct {
 	api.Users
-	Query url.Values // what is searched for
+	Query url.Values // search filters
 	Roles []string
 	Teams choices
-	Lost  bool // there is no such team
-	Count int  // of all pages; less than 0: more than anybody counts
+	Lost  bool // the team in the filter does not exist
+	Count int  // total across all pages; negative if there are too many to count
 	Next  string
 }
 
-// Asked returns what is searched for in one field.
+// Asked returns the value of a search filter.
 func (l peopleList) Asked(field string) string { return l.Query.Get(field) }
 
-// assignableRoles lists those that people can be given, the highest first, then the region's own. Everybody is a member anyway.
+// assignableRoles returns the roles that can be assigned to users: the built-in roles, highest first, followed by the
+// region's custom roles. It omits member, which every user has.
 func (v *Request) assignableRoles() ([]string, error) {
 	custom, err := runOp(v, api.Do.ListRolesToGive, api.None{})
 	all := []string{"owner", "administrator"}
@@ -102,7 +103,7 @@ var newOwnerPrompt = confirmPrompt{
 	Title: "Make %s an owner?", Text: "Owners have full access to the organization: they can change sign-in settings, and add and remove other owners.", Button: "Make owner",
 }
 
-// confirmIfOwner asks before somebody becomes an owner.
+// confirmIfOwner wraps an action so that it requires confirmation if it would make a user an owner.
 func confirmIfOwner(action Action) Action {
 	return func(v *Request) (Result, error) {
 		if v.Form.Get("role") != "owner" {
@@ -121,7 +122,8 @@ var handOverPrompt = confirmPrompt{
 	Text: "They will sign in through your identity provider, and no longer with a passkey or a code by mail. People without an account there will lose access. You can then change names, addresses and groups only there. You can undo this.",
 }
 
-// convertPeople hands those who are ticked over to the identity provider, or takes them from it.
+// convertPeople returns an action that hands the selected users over to the identity provider, or returns them to
+// manual management.
 func convertPeople(to string) Action {
 	return func(v *Request) (Result, error) {
 		converted, err := runOp(v, api.Do.ConvertUsers, api.UserConversion{IDs: v.Form["ids"], To: to})
@@ -133,19 +135,19 @@ func convertPeople(to string) Action {
 	}
 }
 
-// renamePreview is what showRenamePreview shows: the first names that would change.
+// renamePreview is the data for the user names page, which lists some of the user names that would change.
 type renamePreview struct {
 	api.UserRenamingResult
 	Collisions []collision
 }
 
-// collision is two people who would have the same name.
+// collision is a pair of users who would get the same user name.
 type collision struct {
 	api.RenamingCollision
 	Name, WithName string
 }
 
-// maxRenamePreviewRows bounds the rows of each list.
+// maxRenamePreviewRows limits the length of each list in a renamePreview.
 const maxRenamePreviewRows = 50
 
 func showRenamePreview(v *Request) (any, error) {
@@ -163,21 +165,21 @@ func renameAllUsers(v *Request) (Result, error) {
 	return Result{Text: "%d people now have their e-mail address as user name.", Args: []any{result.Count}, Redirect: "/people"}, err
 }
 
-// personData is what person shows.
+// personData is the data for a user's page.
 type personData struct {
 	api.UserWithGroups
 	Details  []attributeView
 	Access   api.UserAccess
-	Roles    []string            // that can be given
-	Sessions []api.PersonSession // empty also for those who may not see them
-	Lack     *accessExplanation  // nil: nobody asked
-	IsOwner  bool                // the visitor
+	Roles    []string            // roles that can be assigned
+	Sessions []api.PersonSession // empty if the caller may not see sessions
+	Lack     *accessExplanation  // nil unless an explanation was requested
+	IsOwner  bool                // whether the caller is an owner or the operator
 }
 
-// Locked reports whether only the identity provider can change the person.
+// Locked reports whether only the identity provider can change the user.
 func (p personData) Locked() bool { return p.Source == "scim" }
 
-// Address returns the primary address; empty where there is none.
+// Address returns the user's primary email address, or "" if there is none.
 func (p personData) Address() string { return strings.Join(p.Emails[:min(len(p.Emails), 1)], "") }
 
 func showPerson(v *Request) (any, error) {

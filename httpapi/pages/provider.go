@@ -2,7 +2,7 @@ package pages
 
 import "domicile/internal/idp"
 
-// providerForIssuer finds the provider of an issuer; one that is not known has the name of its host.
+// providerForIssuer returns the identity provider for an issuer URL. An unknown provider is named after its host.
 func providerForIssuer(issuer string) *idp.Provider {
 	found := *idp.ByIssuer(issuer)
 	found.Name = idp.DisplayName(issuer)

@@ -9,7 +9,7 @@ import (
 	"domicile/internal/ui/uitest"
 )
 
-// What the readers of texts say about one that means nothing is told in every language.
+// The errors that the parsers in package text return for invalid input are translated into every language.
 func TestParserErrors_areTranslated(t *testing.T) {
 	found := 0
 	uitest.Inspect(t, func(n ast.Node, pos token.Position) bool {
@@ -21,7 +21,7 @@ func TestParserErrors_areTranslated(t *testing.T) {
 		if f, isMethod := call.Fun.(*ast.SelectorExpr); !ok || !isMethod || f.Sel.Name != "Errorf" {
 			return true
 		}
-		if found++; format[0] != '%' { // it follows the name of its field
+		if found++; format[0] != '%' { // the message is prefixed with the field name
 			format = "%s " + format
 		}
 		for _, l := range ui.New().Languages()[1:] {

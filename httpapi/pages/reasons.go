@@ -6,7 +6,8 @@ import (
 	"domicile/internal/api"
 )
 
-// signInChecks are what a sign-in has to pass, in this order, and what it means where it does not: by the reasons of the log of sign-ins.
+// signInChecks lists the checks that a sign-in must pass, in order. Fails maps a reason code from the sign-in log to an
+// explanation of the failure.
 var signInChecks = []struct {
 	Name  string
 	Fails map[string]string
@@ -77,7 +78,7 @@ const (
 	wrongPasskey = "The passkey was not accepted."
 )
 
-// explainRefusal explains why a sign-in was refused.
+// explainRefusal returns an explanation of the reason code of a refused sign-in.
 func explainRefusal(reason string) string {
 	for _, check := range signInChecks {
 		if explanation, ok := check.Fails[reason]; ok {
@@ -87,22 +88,24 @@ func explainRefusal(reason string) string {
 	return "An error occurred on our side. The operator of the service can look it up by the reference."
 }
 
-// isTransientRefusal reports whether a refusal needs no fix: the person was slow, or mistyped something.
+// isTransientRefusal reports whether a refusal requires no action from an administrator, for example because the user
+// took too long or mistyped a code.
 func isTransientRefusal(reason string) bool {
 	return slices.Contains([]string{tookTooLong, wrongCode, wrongPasskey}, explainRefusal(reason)) || slices.Contains([]string{"no_cookies", "code_spent", "connection_changed"}, reason)
 }
 
-// TestSignInResult is the result of a test of sign-in.
+// TestSignInResult is the result of a test sign-in.
 type TestSignInResult struct {
-	Of      string // id of the request or connection
-	Request string // address of its page
+	Of      string // ID of the connection request or connection
+	Request string // URL of the page that started the test
 	Claims  []Value
-	Person  string // who would be signed in; empty: nobody
-	New     bool   // and would be a new person here
-	Reason  string // why nobody would, as of the log of sign-ins; empty: all went well
+	Person  string // user who would be signed in, if any
+	New     bool   // the sign-in would create the user
+	Reason  string // reason code, as in the sign-in log; empty on success
 }
 
-// TestSignInOrigin returns the address of the page from which something is tested: a connection request, which has one of its own, or a connection.
+// TestSignInOrigin returns the URL of the page that started a test sign-in. This is the page of the connection request
+// if v.ID identifies one, and the single sign-on page otherwise.
 func TestSignInOrigin(v *Request) string {
 	if _, err := runOp(v, api.Do.GetConnectionRequest, api.None{}, v.ID); err != nil {
 		return v.URL("/sign-in")
@@ -110,17 +113,19 @@ func TestSignInOrigin(v *Request) string {
 	return v.URL("/requests/" + v.ID)
 }
 
-// TestSignInPage is the page that shows it. The identity provider leads there, and no menu.
+// TestSignInPage shows the result of a test sign-in. The browser reaches it through a redirect from the identity
+// provider, so it is not in the menu.
 var TestSignInPage = Page{Title: "Sign-in test", File: "sign-in-trial", Group: noMenu, Requires: api.Do.EditConnectionRequest}
 
-// Check is one of those that a sign-in has to pass.
+// Check is the outcome of one of the checks that a sign-in must pass.
 type Check struct {
 	Name   string
-	State  string // "good", "bad", or "" where the sign-in did not come so far
+	State  string // "good", "bad", or "" if an earlier check failed
 	Advice string
 }
 
-// Checks lists them, up to the one that failed and beyond.
+// Checks returns the outcome of each check of a sign-in through an identity provider. Checks after the one that failed
+// have an empty state.
 func (t TestSignInResult) Checks() []Check {
 	checks, failed := make([]Check, len(signInChecks)-1), false
 	for i := range checks {

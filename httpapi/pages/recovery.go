@@ -14,21 +14,21 @@ var recoveryPages = []Page{
 	}},
 }
 
-// recoveryData is what recoverable shows.
+// recoveryData is the template data of the page that restores an organization from a backup.
 type recoveryData struct {
 	Backups []api.Backup
 	Asked   api.Recovery
-	Plan    *api.Recovered // nil: no backup was chosen yet
-	Parts   []string       // of the plan, each once
+	Plan    *api.Recovered // nil until a backup is selected
+	Parts   []string       // distinct parts of the organization that the plan affects
 
-	Steps, Choices []api.RecoveryStep // of the plan; choices are taken only if they are selected
-	More           int                // steps that are not listed
+	Steps, Choices []api.RecoveryStep // steps of the plan; Choices are applied only if selected
+	More           int                // number of steps that are not shown
 }
 
-// showRecovery lists the backups and, once one is chosen, what would come back from it.
+// showRecovery lists the backups and, if one is selected, previews what would be restored from it.
 func showRecovery(v *Request) (any, error) {
 	backups, err := runOp(v.inRegionScope(), api.Do.ListBackups, api.None{})
-	if directory.KindOf(err) == directory.KindConflict { // the page says how to have some
+	if directory.KindOf(err) == directory.KindConflict { // the page explains how to set up backups
 		return recoveryData{}, nil
 	}
 	data := recoveryData{Backups: backups.Backups, Asked: api.Recovery{
@@ -57,13 +57,15 @@ func showRecovery(v *Request) (any, error) {
 }
 
 const (
-	// maxStepsShown limits each table by itself, so that many choices do not hide what the restore changes.
+	// maxStepsShown limits each table separately, so that a large number of optional steps does not hide what the
+	// restore changes.
 	maxStepsShown = 1000
-	// maxUndoChoices keeps the link of the undo short enough for a cookie. The undo's preview offers the other choices.
+	// maxUndoChoices keeps the undo link short enough to fit in a cookie. The remaining optional steps can be selected
+	// in the preview of the undo.
 	maxUndoChoices = 20
 )
 
-// inRegionScope is the visit of a page about the region by the same person.
+// inRegionScope returns a copy of v that has the same caller but refers to the region instead of an organization.
 func (v *Request) inRegionScope() *Request {
 	region := *v
 	region.Organization = Organization{}
@@ -71,7 +73,7 @@ func (v *Request) inRegionScope() *Request {
 }
 
 func recoverOrganization(v *Request) (Result, error) {
-	if !v.Form.Has("parts") { // which the API would take for all
+	if !v.Form.Has("parts") { // the API would treat an empty list as all parts
 		return Result{}, directory.Errorf(directory.KindInvalid, "parts", "tick first what to restore")
 	}
 	result, err := runForm(v, api.Do.RecoverOrganization, v.Form)

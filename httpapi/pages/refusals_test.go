@@ -11,7 +11,7 @@ import (
 	"domicile/internal/ui/uitest"
 )
 
-// What the API refuses, and what it warns of, is told in every language where a form can cause it.
+// Every API error or warning that a form can trigger is translated into every language.
 func TestAPIErrors_areTranslated(t *testing.T) {
 	found, unused := 0, slices.Clone(unreachableFromForms)
 	uitest.Inspect(t, func(n ast.Node, pos token.Position) bool {
@@ -45,7 +45,8 @@ func TestAPIErrors_areTranslated(t *testing.T) {
 	}
 }
 
-// extractMessageFormat returns what a call of Errorf, a field Detail or a putRule of the ledger says to people.
+// extractMessageFormat returns the user-facing message of a call to Errorf or message.New, of a Detail field, or of one
+// of the error fields in the ledger's rules for storing a record.
 func extractMessageFormat(n ast.Node) (string, bool) {
 	switch n := n.(type) {
 	case *ast.CallExpr:
@@ -67,7 +68,8 @@ func extractMessageFormat(n ast.Node) (string, bool) {
 	return "", false
 }
 
-// formatFromExpr returns the constant parts of a text, with %s in place of the others; not ok: there are none.
+// formatFromExpr converts a string expression to a format, with %s in place of each part that is not constant. It
+// returns false if there are no constant parts.
 func formatFromExpr(n ast.Expr) (string, bool) {
 	if text, ok := uitest.StringConstant(n); ok {
 		return text, text != ""
@@ -80,9 +82,10 @@ func formatFromExpr(n ast.Expr) (string, bool) {
 	return "%s", false
 }
 
-// unreachableFromForms are the refusals that no form of the console causes: its fields offer nothing that they refuse, or it has no field for that.
+// unreachableFromForms lists the errors that no form in the console can trigger, because the form either offers only
+// valid values or has no such field.
 var unreachableFromForms = []string{
-	"%s", // what another package says
+	"%s", // passes on a message from another package
 	"%s belongs to the SCIM standard",
 	"a right has 1 to %d characters",
 	"a schema has at most %d bytes",

@@ -7,7 +7,7 @@ import (
 	"domicile/internal/api"
 )
 
-// OfRegion are the operator's pages about the whole region, as the menu has them.
+// OfRegion lists the operator's pages for the whole region, in menu order.
 var OfRegion = slices.Concat(
 	regionPages,
 	organizationListPages,
@@ -33,28 +33,28 @@ var regionSettingPages = []Page{
 	}},
 }
 
-// regionData is what region shows.
+// regionData is the template data of the region's overview page.
 type regionData struct {
 	Nodes   []nodeRow
-	Seq     uint64      // the newest change that any node has
-	Waiting int         // reviews, up to a page of them
-	Backup  *lastBackup // nil: this node cannot know, because it has lost the others
+	Seq     uint64      // highest seq of any node
+	Waiting int         // number of pending reviews, up to the page size
+	Backup  *lastBackup // nil if this node cannot reach the other nodes
 	Removed []api.RemovedMember
 	Quiet   api.Quiet
 }
 
-// Has reports whether any node reports this divergence.
+// Has reports whether any node is in the given divergence state.
 func (r regionData) Has(divergence string) bool {
 	return slices.ContainsFunc(r.Nodes, func(n nodeRow) bool { return n.Divergence == divergence })
 }
 
-// lastBackup is one with who took it.
+// lastBackup is the most recent backup and the actor who created it.
 type lastBackup struct {
 	api.LastBackup
 	Who actorView
 }
 
-// Nodes returns the names of the nodes that have a warning with a code, separated by commas.
+// Nodes returns the comma-separated names of the nodes that have a warning with the given code.
 func (b *lastBackup) Nodes(code string) string {
 	var names []string
 	for _, w := range b.Warnings {
@@ -65,17 +65,17 @@ func (b *lastBackup) Nodes(code string) string {
 	return strings.Join(names, ", ")
 }
 
-// nodeRow is a member with what to look at.
+// nodeRow is a cluster node with the health figures that the page shows.
 type nodeRow struct {
 	api.Member
-	Lag  int // changes that others have and it has not
-	Disk int // percent that is full; 0: not known
+	Lag  int // number of changes that the node is behind
+	Disk int // disk usage in percent, or 0 if unknown
 }
 
-// Full reports whether a disk needs somebody.
+// Full reports whether the node's disk is at least 80% full.
 func (n nodeRow) Full() bool { return n.Disk >= 80 }
 
-// EndsSoon reports whether the certificate needs somebody.
+// EndsSoon reports whether the node's certificate expires soon.
 func (n nodeRow) EndsSoon() bool { return expiresSoon(n.Certificate) }
 
 func showRegion(v *Request) (any, error) {
@@ -84,7 +84,7 @@ func showRegion(v *Request) (any, error) {
 		return nil, err
 	}
 	data := regionData{Removed: members.Removed}
-	data.Quiet, _ = runOp(v, api.Do.GetQuiet, api.None{}) // or this node has lost the others
+	data.Quiet, _ = runOp(v, api.Do.GetQuiet, api.None{}) // fails if this node cannot reach the others
 	for _, m := range members.Members {
 		data.Seq = max(data.Seq, m.Seq)
 	}
@@ -142,7 +142,7 @@ func removeMember(v *Request) (Result, error) {
 	return Result{Text: "%s was removed from the region.", Args: []any{v.Form.Get("name")}}, err
 }
 
-// reviewList is what reviews shows.
+// reviewList is the template data of the page that lists connection requests awaiting review.
 type reviewList struct {
 	api.Reviews
 	Next string

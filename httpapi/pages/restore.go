@@ -17,22 +17,23 @@ var restorePages = []Page{
 	}},
 }
 
-// restoreData is what restorable shows: all that can be brought back.
+// restoreData is the template data of the page that lists deleted users and losses that can be restored.
 type restoreData struct {
 	People     []deletedUserRow
 	NextPeople string
-	Losses     []api.Loss // empty also for those who may not see them
+	Losses     []api.Loss // empty if the caller may not list losses
 	NextLosses string
-	Erases     bool // the visitor may erase people for good
+	Erases     bool // the caller may erase people permanently
 }
 
-// deletedUserRow is somebody who was removed.
+// deletedUserRow is a deleted user and the actor who deleted them.
 type deletedUserRow struct {
 	api.UserWithGroups
 	By actorView
 }
 
-// showRestorable lists people and losses, each with pages of its own: "losses" turns those of losses.
+// showRestorable lists deleted users and losses. The two lists are paginated separately: the query parameter "losses"
+// is the page token for the losses.
 func showRestorable(v *Request) (any, error) {
 	deleted, err := runForm(v, api.Do.ListDeletedUsers, v.Query)
 	if err != nil {
@@ -61,18 +62,18 @@ func restoreUser(v *Request) (Result, error) {
 	return Result{Text: "%s was restored.", Args: []any{user.UserName}, Redirect: "/people/" + user.ID}, err
 }
 
-// lossData is what loss shows.
+// lossData is the template data of the page for a single loss.
 type lossData struct {
 	api.LossWithPeople
 	Next  string
 	Steps []lossStep
 }
 
-// lossStep is what happened once.
+// lossStep is a single change that contributed to a loss.
 type lossStep struct {
 	api.LossStep
 	By         actorView
-	From, Till string // exactly
+	From, Till string // time range of the step, with nanosecond precision
 }
 
 func showLoss(v *Request) (any, error) {
@@ -90,11 +91,11 @@ var confirmRestoreAll = confirmPrompt{
 }
 
 func restoreAllUsers(v *Request) (Result, error) {
-	v.Form.Del("users") // some may be ticked
+	v.Form.Del("users") // ignore any selected users
 	return restoreLoss(v)
 }
 
-// restoreStep restores what was lost by one of the steps.
+// restoreStep restores the access that was lost in a single step of a loss.
 func restoreStep(v *Request) (Result, error) {
 	var in api.LossRestoration
 	for name, field := range map[string]**time.Time{"since": &in.Since, "until": &in.Until} {

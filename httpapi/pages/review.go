@@ -10,33 +10,34 @@ import (
 	"domicile/internal/api"
 )
 
-// reviewData is what review shows: whom a draft would give and take something.
+// reviewData is the template data of the review page, which shows who would gain or lose access if a draft of the group
+// mappings were applied.
 type reviewData struct {
 	api.AccessPreview
-	Draft    string // as JSON
-	Everyone string // more than everybody is now; empty: not more
+	Draft    string // draft mappings, encoded as JSON
+	Everyone string // new default role, if it is higher than the current one
 	Changes  []userAccessChange
-	AllTeams int             // that change; Teams has the first of them
-	Was      *previousCounts // what an outdated review said
-	URL      string          // of the review
-	Form     string          // of the rules' form
+	AllTeams int             // number of teams that change; Teams is truncated
+	Was      *previousCounts // counts from the previous review, if it is outdated
+	URL      string          // URL of the review page
+	Form     string          // URL of the mappings form
 }
 
 const maxTeamsShown = 100
 
-// MoreTeams returns how many teams change besides those that are shown.
+// MoreTeams returns the number of changed teams that are not shown.
 func (r reviewData) MoreTeams() int { return r.AllTeams - len(r.Teams) }
 
-// previousCounts is how many people a review before spoke of.
+// previousCounts holds the numbers of users who gained and lost access according to an earlier review.
 type previousCounts struct{ Gain, Lose string }
 
-// userAccessChange is somebody whose access changes.
+// userAccessChange lists the roles that a user gains and loses.
 type userAccessChange struct {
 	ID, UserName string
 	Gains, Loses []scopedRole
 }
 
-// scopedRole is a role in the organization, or in a team.
+// scopedRole is a role in a team or, if Team is empty, in the organization.
 type scopedRole struct{ Team, Name, Role string }
 
 func showReview(v *Request) (any, error) {
@@ -72,12 +73,13 @@ func showReview(v *Request) (any, error) {
 	return data, nil
 }
 
-// selectedConversions are people who were invited, and whom the identity provider takes over in the same step.
+// selectedConversions returns the invited users who were selected to be handed over to the identity provider along with
+// the change.
 func selectedConversions(v *Request) api.Conversion {
 	return api.Conversion{Convert: v.Form["convert"]}
 }
 
-// defaultRole is what everybody is by rules.
+// defaultRole returns the role that the mappings give to every user.
 func defaultRole(in *api.AccessFields) string {
 	role := in.Auto.DefaultRole
 	if in.Mode == "manual" {
@@ -89,7 +91,8 @@ func defaultRole(in *api.AccessFields) string {
 	return role
 }
 
-// scopedRolesOf lists what somebody has. Everybody is a member.
+// scopedRolesOf returns a user's roles in the organization and in teams. It omits the organization role "member", which
+// every user has.
 func scopedRolesOf(a *api.UserAccess) (all []scopedRole) {
 	for _, role := range append([]string{a.Role}, a.Roles...) {
 		if role != "" && role != "member" {
@@ -114,8 +117,9 @@ func reviewMappings(v *Request) (Result, error) {
 	return Result{Data: data, File: "review"}, err
 }
 
-// applyMappings puts a draft in force. A visitor who takes something away types how many people that concerns. The form has the numbers of
-// the review, and they still hold if PutAccess accepts its digest, so the page needs no preview of its own.
+// applyMappings applies a draft. If users would lose access, the caller must confirm by typing their number. The form
+// contains the counts from the review. They are still accurate if PutAccess accepts the digest of the review, so no new
+// preview is needed.
 func applyMappings(v *Request) (Result, error) {
 	in, conflict, err := readDraft(v)
 	if conflict != nil || err != nil {

@@ -13,8 +13,8 @@ import (
 	"domicile/internal/api"
 )
 
-// The rules are changed in three steps: their form, the review of what it would change, and the change itself. Between the steps the
-// browser keeps the draft, so that nobody sees half a change and no node has to remember one.
+// Group mappings are changed in three steps: edit the form, review the effects, and apply the change. The browser holds
+// the draft between the steps, so that a partial change is never visible and nodes do not have to store drafts.
 var mappingPages = []Page{
 	{Path: "/rules", Title: "Group mappings", File: "rules", Group: "Access", Requires: api.Do.GetAccess, Show: showMappings, Actions: map[string]Action{
 		"edit": editMappings, "review": reviewMappings, "take-over": replaceDeletedGroups,
@@ -24,76 +24,78 @@ var mappingPages = []Page{
 	}},
 }
 
-// mappingForm is what rules shows: a draft, and what may be chosen in it.
+// mappingForm is the template data of the group mappings page. It holds a draft and the groups, teams and roles that
+// can be selected.
 type mappingForm struct {
 	api.AccessFields
-	Version      uint64            // of the rules in force
-	Slug         string            // of the organization, for commands
-	Owner        bool              // the visitor may say who is an owner, and what everybody is
-	TeamRules    mappingTable      // of manual mode
-	RoleRules    []mappingTable    // of auto mode and of manual mode
-	Groups       choices           // the first of them, as far as they fit
-	Teams        choices           // that groups may be led to, likewise
-	Names        map[string]string // of groups and teams, by their ids; what is gone has its id
-	Passes       nameSample        // groups that the filter lets through, of the first maxChoices
-	Stops        nameSample        // and the others
+	Version      uint64            // version of the active mappings
+	Slug         string            // organization slug, for the example commands
+	Owner        bool              // the caller may map groups to the owner role and set the default role
+	TeamRules    mappingTable      // used in manual mode
+	RoleRules    []mappingTable    // one table for auto mode and one for manual mode
+	Groups       choices           // as many groups as fit on the page
+	Teams        choices           // as many of the mappable teams as fit on the page
+	Names        map[string]string // group and team names by ID; the ID itself if deleted
+	Passes       nameSample        // groups that match the filter, among the first maxChoices
+	Stops        nameSample        // groups that do not match the filter
 	EarlierRules []previousMappings
-	Gone         map[string]bool // ids of groups that are gone
-	Again        []string        // names of those of them that another group has now
+	Gone         map[string]bool // IDs of deleted groups
+	Again        []string        // names of deleted groups that a new group now uses
 }
 
-// mappingTable is rules that lead from groups to teams, or to roles.
+// mappingTable is a table of mappings from groups to teams or to roles.
 type mappingTable struct {
-	Field string // of the form, such as "manual.teams"
-	Mode  string // in which they count
+	Field string // name of the form field, such as "manual.teams"
+	Mode  string // mode in which the mappings apply
 	Teams bool
-	Roles []string // to choose from
+	Roles []string // roles that can be selected
 	Rows  []mappingRow
 
-	Everybody string // what everybody is at least, where the table is about roles
-	Owner     bool   // the visitor may change that
+	Everybody string // default role; only set in tables of roles
+	Owner     bool   // the caller may change the default role
 }
 
-// mappingRow is one of them, or an empty one to fill in. Without a name group and team are as somebody typed them.
+// mappingRow is a mapping, or an empty row to fill in. If GroupName or TeamName is empty, Group or Team holds the text
+// that the user typed.
 type mappingRow struct {
 	Group, GroupName, Team, TeamName, Role string
-	Gone                                   bool // the group
+	Gone                                   bool // the group was deleted
 }
 
-// Offered reports whether the role of a row is among those to choose from.
+// Offered reports whether role is one of the roles that can be selected.
 func (t mappingTable) Offered(role string) bool { return slices.Contains(t.Roles, role) }
 
 const (
-	emptyRows = 3    // at the end of each table
-	maxRows   = 3000 // of all tables: browsers and servers take only so many fields
+	emptyRows = 3    // number of empty rows at the end of each table
+	maxRows   = 3000 // across all tables, because browsers and servers limit the number of fields
 )
 
-// TooMany reports whether the rules do not fit into a form.
+// TooMany reports whether there are too many mappings to edit in a form.
 func (f mappingForm) TooMany() bool {
 	return len(f.Auto.Roles)+len(f.Manual.Roles)+len(f.Manual.Teams) > maxRows
 }
 
-// choice is a group or a team to choose from a list: by its name or, where others have the same, by its id.
+// choice is a group or team that can be selected from a list. Value is its name, or its ID if the name is not unique.
 type choice struct{ Value, Name string }
 
-// Bounds of the groups and teams that are looked at, and of the bytes that each list of names adds to the page. What is not listed can be
-// typed.
+// Limits on the number of groups and teams that are loaded, and on the bytes that each list of names adds to the page.
+// Names that are not listed can still be typed.
 const (
 	maxChoices   = 1000
 	maxListBytes = 15 << 10
-	markupBytes  = 40 // around each name
+	markupBytes  = 40 // size of the HTML around each name
 )
 
-// choices are the first of all that there are.
+// choices holds the first entries of a list and the total number of entries.
 type choices struct {
 	First []choice
 	All   int
 }
 
-// More reports whether there are others.
+// More reports whether the list is truncated.
 func (c choices) More() bool { return c.All > len(c.First) }
 
-// truncate leaves as many as there is room for.
+// truncate shortens the list so that its HTML fits in maxListBytes.
 func (c *choices) truncate() {
 	size := 0
 	for i, entry := range c.First {
@@ -104,7 +106,7 @@ func (c *choices) truncate() {
 	}
 }
 
-// nameSample is how many groups there are of a kind, and what the first of them are called.
+// nameSample counts groups and keeps the names of the first maxNamesShown.
 type nameSample struct {
 	Count int
 	First []string
@@ -118,10 +120,10 @@ func (n *nameSample) add(name string) {
 	}
 }
 
-// More returns how many are not named.
+// More returns the number of groups whose names are omitted.
 func (n nameSample) More() int { return n.Count - len(n.First) }
 
-// previousMappings are some that may be put back.
+// previousMappings is an earlier version of the mappings, which can be restored.
 type previousMappings struct {
 	api.Access
 	By actorView
@@ -162,7 +164,7 @@ func showMappings(v *Request) (any, error) {
 	return form, err
 }
 
-// loadChoices lists groups and teams.
+// loadChoices loads the groups and teams that can be selected.
 func (f *mappingForm) loadChoices(v *Request) error {
 	page := api.Paging{PageSize: 200}
 	for more := true; more && len(f.Groups.First) < maxChoices; more = page.PageToken != "" {
@@ -191,7 +193,7 @@ func (f *mappingForm) loadChoices(v *Request) error {
 		teams = found.Total
 		page.PageToken = found.NextPageToken
 	}
-	if f.Teams.All = len(f.Teams.First); page.PageToken != "" { // else all were looked at, also those that groups make
+	if f.Teams.All = len(f.Teams.First); page.PageToken != "" { // only some teams were loaded, so use the total, which includes teams created from groups
 		f.Teams.All = teams
 	}
 	useUniqueNames(f.Groups.First)
@@ -199,7 +201,8 @@ func (f *mappingForm) loadChoices(v *Request) error {
 	return nil
 }
 
-// useUniqueNames lets names stand for themselves where they are clear. They come sorted.
+// useUniqueNames replaces the ID in each choice's Value with the name, if that is unique. The list must be sorted by
+// name.
 func useUniqueNames(list []choice) {
 	for i, entry := range list {
 		hasSameName := func(j int) bool {
@@ -211,7 +214,8 @@ func useUniqueNames(list []choice) {
 	}
 }
 
-// recordNames notes what the groups and teams of rules are called; nameless says it of those that are gone.
+// recordNames adds the names of the mapped groups and teams to f.Names. It calls fallback for those that have no known
+// name.
 func (f *mappingForm) recordNames(in *api.AccessFields, fallback func(id string) string) {
 	record := func(id, name string) {
 		if name = cmp.Or(name, f.Names[id], fallback(id)); name != "" {
@@ -227,7 +231,7 @@ func (f *mappingForm) recordNames(in *api.AccessFields, fallback func(id string)
 	}
 }
 
-// recordDeletedGroups notes which groups of the rules are gone.
+// recordDeletedGroups records which of the mapped groups were deleted, and which of their names a new group uses.
 func (f *mappingForm) recordDeletedGroups(in *api.AccessFields) {
 	f.Gone = make(map[string]bool)
 	record := func(id, name string, state api.GroupState) {
@@ -246,13 +250,13 @@ func (f *mappingForm) recordDeletedGroups(in *api.AccessFields) {
 	}
 }
 
-// replaceDeletedGroups lets the groups that have the names of gone ones take their places.
+// replaceDeletedGroups replaces deleted groups in the mappings with new groups of the same name.
 func replaceDeletedGroups(v *Request) (Result, error) {
 	_, err := runOp(v, api.Do.TakeOverGroups, api.TakeOver{})
 	return Result{Text: "The mappings now use the new groups."}, err
 }
 
-// buildTables makes the rules ready to be changed.
+// buildTables converts the mappings into the editable tables of the form.
 func (f *mappingForm) buildTables(roles []string) {
 	if !f.Owner {
 		roles = slices.DeleteFunc(roles, func(role string) bool { return role == "owner" })
@@ -275,7 +279,7 @@ func (f *mappingForm) buildTables(roles []string) {
 	}
 }
 
-// testFilter tells which groups the filter lets through, of all that were looked at.
+// testFilter sorts the loaded groups into those that match the filter and those that do not.
 func (f *mappingForm) testFilter() {
 	settings := new(directory.AccessSettings)
 	for _, name := range f.Auto.Filter {
@@ -291,14 +295,18 @@ func (f *mappingForm) testFilter() {
 	}
 }
 
-// mappingDraft are rules that a visitor has in mind, with the version of those that they were made from.
+// mappingDraft holds mappings that have not been applied yet, and the version that they are based on.
 type mappingDraft struct {
 	api.AccessFields
 	Version uint64 `json:"version"`
 }
 
-// readDraft reads the rules that a visitor has in mind: as the browser kept them, as the form has them, or as they were once. Without any of
-// these they are those in force. What others have changed since is in them, too: then said tells the visitor to look at it.
+// readDraft returns the draft of the mappings in a request. The draft comes from the hidden "draft" field, from the
+// fields of the form, or from the earlier version named in the query. If the request has none of these, readDraft
+// returns the active mappings.
+//
+// If the mappings have changed since the draft was started, those changes are merged into the draft, and conflict asks
+// the user to review them.
 func readDraft(v *Request) (in mappingDraft, conflict, err error) {
 	current, err := runOp(v, api.Do.GetAccess, api.None{})
 	if err != nil {
@@ -306,7 +314,7 @@ func readDraft(v *Request) (in mappingDraft, conflict, err error) {
 	}
 	switch {
 	case v.Form.Has("draft"):
-		if json.Unmarshal([]byte(v.Form.Get("draft")), &in) != nil { // what it says is checked with the rules
+		if json.Unmarshal([]byte(v.Form.Get("draft")), &in) != nil { // the content is validated when the mappings are previewed or applied
 			return in, nil, directory.Errorf(directory.KindInvalid, "draft", "the draft of the rules cannot be read")
 		}
 	case v.Form.Has("mode"):
@@ -345,7 +353,7 @@ func readDraft(v *Request) (in mappingDraft, conflict, err error) {
 	return in, directory.JoinErrors(append([]error{conflict}, merger.conflicts...)...), nil
 }
 
-// findMappingVersion finds earlier rules; nil: they are not kept any more.
+// findMappingVersion returns an earlier version of the mappings, or nil if that version is no longer stored.
 func findMappingVersion(v *Request, number string) (*api.Access, error) {
 	versions, err := runOp(v, api.Do.ListAccessVersions, api.None{})
 	for i, version := range versions.Versions {
@@ -356,7 +364,8 @@ func findMappingVersion(v *Request, number string) (*api.Access, error) {
 	return nil, err
 }
 
-// removeDroppedRows leaves out the rows of a table whose box is ticked: "manual.teams 3" is the fourth one.
+// removeDroppedRows returns a copy of form without the table rows that are marked for removal. For example, the value
+// "manual.teams 3" in the field "drop" marks the fourth row of that table.
 func removeDroppedRows(form url.Values) url.Values {
 	result := make(url.Values, len(form))
 	for name, column := range form {
@@ -370,7 +379,8 @@ func removeDroppedRows(form url.Values) url.Values {
 	return result
 }
 
-// editMappings shows the form again: with more empty rows, with what the filter says, or with a draft that was reviewed.
+// editMappings shows the form again, to add empty rows, to test the filter, or to continue editing a draft after a
+// review.
 func editMappings(v *Request) (Result, error) {
 	if _, conflict, err := readDraft(v); conflict != nil || err != nil {
 		return Result{}, cmp.Or(err, conflict)

@@ -14,19 +14,20 @@ var settingsPages = []Page{
 	}},
 }
 
-// settingsData is what settings shows.
+// settingsData is the template data of the organization's settings page.
 type settingsData struct {
 	api.Organization
 	Lifetimes, Idles []DurationOption
 }
 
-// DurationOption is a time to choose.
+// DurationOption is a duration that can be selected in a form.
 type DurationOption struct {
-	Seconds int64 // 0: never
+	Seconds int64 // 0 means never
 	Chosen  bool
 }
 
-// durationOptions lists usual times, and the present one if it is not among them.
+// durationOptions returns the presets as options, with the current value selected. The current value is added if it is
+// not a preset.
 func durationOptions(current int64, presets ...int64) []DurationOption {
 	if !slices.Contains(presets, current) {
 		presets = append(presets, current)
@@ -39,7 +40,7 @@ const hour, day = 3600, 24 * 3600 // seconds
 
 func showSettings(v *Request) (any, error) {
 	organization, err := runOp(v, api.Do.GetOrganization, api.None{})
-	if organization.Principal == directory.DefaultPrincipal { // which nobody has chosen
+	if organization.Principal == directory.DefaultPrincipal { // show the default as an empty field
 		organization.Principal = ""
 	}
 	return settingsData{
@@ -49,7 +50,8 @@ func showSettings(v *Request) (any, error) {
 	}, err
 }
 
-// saveSettings asks first when single sign-on is to be required: that may lock people out.
+// saveSettings saves the settings. It asks for confirmation before it requires single sign-on, because that can lock
+// users out.
 func saveSettings(v *Request) (Result, error) {
 	save := formAction(api.Do.UpdateOrganization, Result{Text: "Saved."})
 	if !slices.Contains(v.editedFields(v.Form)["sign_in.require_sso"], "true") {

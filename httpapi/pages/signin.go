@@ -39,23 +39,24 @@ var signInPages = []Page{
 	}},
 }
 
-// singleSignOnData is what signIn shows.
+// singleSignOnData is the template data of the single sign-on page.
 type singleSignOnData struct {
 	Connections []connectionDetails
-	Requests    []api.ConnectionRequest // that are under way
+	Requests    []api.ConnectionRequest // pending requests
 	BreakGlass  []breakGlassAddress
-	MayName     bool // others of them
-	MaySwitch   bool // connections off and on
-	MayInvite   bool // somebody outside, with a set-up link
-	RequiresSSO bool // invited people have to come through the provider
+	MayName     bool // the caller may change the break-glass addresses
+	MaySwitch   bool // the caller may disable and enable connections
+	MayInvite   bool // the caller may create a setup link
+	RequiresSSO bool // invited users must sign in through the identity provider
 	Providers   []idp.Provider
 }
 
-// breakGlassAddress may repair sign-in when the identity provider fails, once it is ready.
+// breakGlassAddress is the email address of an account that can repair single sign-on when the identity provider fails,
+// provided that the account has credentials.
 type breakGlassAddress struct {
 	Email string
-	Known bool // whether it is ready, which not every visitor may know
-	Ready bool // it has a passkey or recovery codes
+	Known bool // Ready is valid; not every caller may list credentials
+	Ready bool // the account has a passkey or recovery codes
 }
 
 func loadBreakGlassAddresses(v *Request, addresses []string) ([]breakGlassAddress, error) {
@@ -79,31 +80,31 @@ func sendEnrollmentLink(v *Request) (Result, error) {
 	return Result{Text: "The link was sent to %s.", Args: []any{address}}, err
 }
 
-// connectionDetails is a connection with what there is to know about it besides.
+// connectionDetails is a connection with the additional information that the console shows.
 type connectionDetails struct {
 	api.Connection
 	Provider *idp.Provider
-	Last     *time.Time // that somebody signed in through it; nil: nobody, or not for the visitor
-	Unproved []string   // of its domains; nobody is led here from there
-	Others   bool       // name domains of their own, which are not led here
-	Ahead    string     // name of one that has all domains in its place; empty: none
-	Request  string     // id of the one that changes it; empty: none is under way
+	Last     *time.Time // time of the last sign-in; nil if none is found or the caller may not read the log
+	Unproved []string   // unverified domains, which are not routed to the connection
+	Others   bool       // some enabled connection lists its domains explicitly
+	Ahead    string     // name of the connection that handles all domains instead, if any
+	Request  string     // ID of the pending request to change the connection, if any
 }
 
-// Unused reports whether nobody has ever signed in through it, although it is on.
+// Unused reports whether the connection is enabled but has never been used to sign in.
 func (c connectionDetails) Unused() bool { return c.Enabled && c.Algorithm == "" && c.Last == nil }
 
-// expiryWarningPeriod is how long before its end a secret is spoken of.
+// expiryWarningPeriod is how long before a secret or certificate expires the console starts to warn.
 const expiryWarningPeriod = 30 * 24 * time.Hour
 
-// EndsSoon reports whether the secret should be replaced.
+// EndsSoon reports whether the client secret expires soon.
 func (c connectionDetails) EndsSoon() bool { return expiresSoon(c.SecretExpires) }
 
 func expiresSoon(expiry *time.Time) bool {
 	return expiry != nil && time.Until(*expiry) < expiryWarningPeriod
 }
 
-// loadConnections returns the organization's connections with what there is to know about them.
+// loadConnections returns the organization's connections with their details.
 func loadConnections(v *Request) ([]connectionDetails, error) {
 	connections, err := runOp(v, api.Do.ListConnections, api.None{})
 	if err != nil {
@@ -125,7 +126,7 @@ func loadConnections(v *Request) ([]connectionDetails, error) {
 	}
 	var result []connectionDetails
 	for _, c := range connections.Connections {
-		if c.Rotating { // its provider is asked whether it takes the newest secret
+		if c.Rotating { // GetConnection checks whether the identity provider accepts the new secret
 			if c, err = runOp(v, api.Do.GetConnection, api.None{}, c.ID); err != nil {
 				return nil, err
 			}
@@ -143,7 +144,8 @@ func loadConnections(v *Request) ([]connectionDetails, error) {
 	return result, nil
 }
 
-// shadowingConnection returns the name of the connection to which people are led in place of another: of two that name no domain it is the older one.
+// shadowingConnection returns the name of the connection that is used instead of the one with the given ID, or "" if
+// there is none. If several enabled connections list no domains, the oldest one handles all domains.
 func shadowingConnection(oldestFirst []api.Connection, id string) string {
 	all := slices.DeleteFunc(slices.Clone(oldestFirst), func(c api.Connection) bool { return !c.Enabled || len(c.Domains) > 0 })
 	if slices.IndexFunc(all, func(c api.Connection) bool { return c.ID == id }) < 1 {
@@ -152,7 +154,7 @@ func shadowingConnection(oldestFirst []api.Connection, id string) string {
 	return all[0].Name
 }
 
-// visibleDomains lists the organization's domains, as far as the visitor may know them.
+// visibleDomains returns the organization's domains, or nil if the caller may not list them.
 func visibleDomains(v *Request) ([]api.Domain, error) {
 	if !api.Do.ListDomains.Allows(v.Caller) {
 		return nil, nil
@@ -161,7 +163,7 @@ func visibleDomains(v *Request) ([]api.Domain, error) {
 	return all.Domains, err
 }
 
-// pendingRequests lists the connection requests that somebody has still to do something about.
+// pendingRequests returns the connection requests that have not been activated yet.
 func pendingRequests(v *Request) ([]api.ConnectionRequest, error) {
 	requests, err := runOp(v, api.Do.ListConnectionRequests, api.None{})
 	return slices.DeleteFunc(requests.Requests, func(r api.ConnectionRequest) bool { return r.State == "active" || r.State == "disabled" }), err
@@ -195,7 +197,7 @@ func showSingleSignOn(v *Request) (any, error) {
 	return data, err
 }
 
-// confirmDisableConnection says first who could not sign in any more.
+// confirmDisableConnection asks for confirmation and shows who would no longer be able to sign in.
 func confirmDisableConnection(v *Request) (Result, error) {
 	id := v.Form.Get("connection")
 	connection, err := runOp(v, api.Do.GetConnection, api.None{}, id)
@@ -228,12 +230,13 @@ func replaceSecret(v *Request) (Result, error) {
 	return Result{Text: "The new secret is now used. The old one stays valid until you remove it."}, err
 }
 
-// connectData is what connect shows: a guide, and the form.
+// connectData is the template data of the page that connects an identity provider. The page has a setup guide and a
+// form.
 type connectData struct {
 	*idp.Provider
 	api.ConnectionSetup
-	Begins url.Values // what is in the form at first
-	Change string     // the name of the connection that is there; empty: it is a new one
+	Begins url.Values // initial values of the form
+	Change string     // name of the connection to change; empty for a new connection
 }
 
 func showConnect(v *Request) (any, error) {
@@ -271,7 +274,8 @@ func showConnect(v *Request) (any, error) {
 	return data, nil
 }
 
-// unassignedDomains lists the organization's domains that lead to no connection yet. One that names none has all that others do not name.
+// unassignedDomains returns the organization's domains that no enabled connection handles. A connection that lists no
+// domains handles all domains that other connections do not list.
 func unassignedDomains(v *Request) (names []string, err error) {
 	domains, err := visibleDomains(v)
 	if err != nil {
@@ -288,15 +292,17 @@ func unassignedDomains(v *Request) (names []string, err error) {
 	return names, err
 }
 
-// initialConnectionForm is the form for a change of what is there, together with what is chosen for the whole organization.
+// initialConnectionForm returns the initial form values for a connection, including the organization-wide settings on
+// the same form. existing is nil for a new connection.
 func initialConnectionForm(existing any, organization api.Organization) url.Values {
 	values := encodeForm(map[string]any{"break_glass": organization.BreakGlass, "phone": organization.Phone})
 	maps.Copy(values, encodeForm(existing))
 	return values
 }
 
-// mergeConnectionForm returns what a form says of a connection, and for what it does not that with which it began. All of it is sent: the console itself sees
-// what is as in force. The end of a secret stays with the secret.
+// mergeConnectionForm returns the initial values of a connection form, overlaid with the fields that the user changed.
+// All fields are sent, because the admin service determines which ones differ from the active connection. The initial
+// expiry date of the client secret is omitted, because it belongs to the existing secret.
 func mergeConnectionForm(v *Request, initial url.Values) url.Values {
 	values, touched := maps.Clone(initial), v.editedFields(v.Form)
 	values.Del("client_secret_expires_at")
@@ -323,7 +329,7 @@ func createRequest(v *Request) (Result, error) {
 	return Result{Text: "Saved. Test sign-in, then submit the request.", Redirect: "/requests/" + request.ID}, err
 }
 
-// connectionRequestData is what showRequest shows.
+// connectionRequestData is the template data of the page for a connection request.
 type connectionRequestData struct {
 	api.ConnectionRequest
 	*idp.Provider
@@ -333,7 +339,7 @@ type connectionRequestData struct {
 // Editable reports whether the request may still be changed.
 func (r connectionRequestData) Editable() bool { return r.State != "active" && r.State != "disabled" }
 
-// Missing lists the domains that still have to be proved.
+// Missing returns the domains that are not verified yet.
 func (r connectionRequestData) Missing() (names []string) {
 	for _, domain := range r.Domains {
 		if !domain.Belongs {
@@ -389,7 +395,8 @@ func testRequest(v *Request) (Result, error) {
 	return Result{TestSignIn: &TestSignInSetup{ledger, v.ID, request.Connection}}, err
 }
 
-// activateRequest says what is still missing.
+// activateRequest activates a connection request and reports anything that still prevents the connection from being
+// used.
 func activateRequest(v *Request) (Result, error) {
 	request, err := runForm(v, api.Do.ActivateConnectionRequest, v.Form, v.ID)
 	if err != nil {

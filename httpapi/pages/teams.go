@@ -18,7 +18,7 @@ var teamPages = []Page{
 	}},
 }
 
-// teamList is what teams shows.
+// teamList is the template data of the page that lists teams.
 type teamList struct {
 	api.Teams
 	Search string
@@ -35,19 +35,19 @@ func createTeam(v *Request) (Result, error) {
 	return Result{Text: "%s was created.", Args: []any{team.Name}, Redirect: "/teams/" + team.ID}, err
 }
 
-// teamData is what team shows.
+// teamData is the template data of the page for a single team.
 type teamData struct {
 	api.Team
 	People []teamMember
 	Next   string
-	All    bool // the visitor may see all people and teams, not only this one
+	All    bool // the caller may see all users and teams, not only this team
 }
 
-// teamMember is somebody in it, with what may be changed about them.
+// teamMember is a member of a team and the sources of the membership, which determine what can be changed.
 type teamMember struct {
 	api.TeamMember
-	ByGroup bool // a group puts them there
-	ByHand  bool // they were given something that can be taken back
+	ByGroup bool // the membership comes from a group
+	ByHand  bool // the user has a manual assignment, which can be removed
 }
 
 func showTeam(v *Request) (any, error) {

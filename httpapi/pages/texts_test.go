@@ -17,7 +17,7 @@ import (
 
 func TestTexts_areTranslated(t *testing.T) { uitest.CheckTranslated(t, "*.go") }
 
-// The notes of the guides are in every language, and each field of a guide has an address.
+// The notes in the setup guides are translated into every language, and every field in a guide has a URL.
 func TestProviderGuides_areCompleteAndTranslated(t *testing.T) {
 	setup := api.ConnectionSetup{RedirectURI: "r", PostLogoutURI: "p", InitiateURI: "i", BackChannelURI: "b", FrontChannelURI: "f"}
 	for _, p := range idp.All {
@@ -39,7 +39,7 @@ func TestProviderGuides_areCompleteAndTranslated(t *testing.T) {
 	}
 }
 
-// What the ledger writes into the audit log has words: its events, and the fields that a change names.
+// Every audit event that the ledger writes has a description, and every changed field has a label.
 func TestAudit_eventsAndFieldsHaveLabels(t *testing.T) {
 	event, english, found := regexp.MustCompile(`^[a-z]+\.[a-z_]+$`), ui.New().LanguageFor("en", ""), 0
 	uitest.Inspect(t, func(n ast.Node, pos token.Position) bool {
@@ -67,7 +67,8 @@ func TestAudit_eventsAndFieldsHaveLabels(t *testing.T) {
 	}
 }
 
-// auditEventCandidates returns what may be an event of the audit log: what a rule tells, and what it keeps to tell.
+// auditEventCandidates returns the expressions in n that may name an audit event: the first argument of a call that
+// writes to the audit log, or a value that is assigned to an event variable or constant.
 func auditEventCandidates(n ast.Node) []ast.Expr {
 	switch n := n.(type) {
 	case *ast.CallExpr:

@@ -11,7 +11,8 @@ var (
 	regionWebhookPages = newWebhookPages(api.Do.Region.EventOperations, api.Do.Region.WebhookOperations, "", "")
 )
 
-// newWebhookPages makes the pages of an organization, or of the region, with the groups of the menu that list events and webhooks.
+// newWebhookPages returns the event and webhook pages of an organization or of the region. logs and settings are the
+// menu groups for the event page and the webhook page.
 func newWebhookPages(feed api.EventOperations, do api.WebhookOperations, logs, settings string) []Page {
 	return []Page{
 		{Path: "/events", Title: "Events", File: "events", Group: logs, Requires: feed.ListEvents, Show: showEvents(feed.ListEvents)},
@@ -30,10 +31,11 @@ func newWebhookPages(feed api.EventOperations, do api.WebhookOperations, logs, s
 	}
 }
 
-// maxEventsShown is how many of the last events a page has.
+// maxEventsShown is the number of recent events that the page shows.
 const maxEventsShown = 100
 
-// eventRow is an event with the name of whom it is about, and on the region's page that of the organization.
+// eventRow is an event with the name of the user that it concerns. On the region's page, At is the name of the
+// organization.
 type eventRow struct {
 	api.Event
 	Who actorView
@@ -44,7 +46,7 @@ func showEvents(list api.Operation[api.EventQuery, api.Events]) func(*Request) (
 	return func(v *Request) (any, error) {
 		page, err := runOp(v, list, api.EventQuery{Last: maxEventsShown, Size: maxEventsShown})
 		slices.Reverse(page.Events)
-		visits := map[string]*Request{v.Organization.ID: v} // of the organizations, by id
+		visits := map[string]*Request{v.Organization.ID: v} // by organization ID
 		actors := make(map[string]actorView)
 		rows := make([]eventRow, len(page.Events))
 		for i, event := range page.Events {
@@ -59,7 +61,7 @@ func showEvents(list api.Operation[api.EventQuery, api.Events]) func(*Request) (
 			}
 			if event.User != nil {
 				rows[i].Who = scoped.lookupActor("user:"+event.User.ID, actors)
-				if rows[i].Who.URL == "" && event.User.UserName != "" { // somebody who is gone
+				if rows[i].Who.URL == "" && event.User.UserName != "" { // the user was deleted
 					rows[i].Who.Name = event.User.UserName
 				}
 			}
@@ -68,7 +70,7 @@ func showEvents(list api.Operation[api.EventQuery, api.Events]) func(*Request) (
 	}
 }
 
-// inOrganization returns the visit of a page of the region, as one of a page of an organization's.
+// inOrganization returns a copy of v, which is a request for a region page, that refers to the given organization.
 func (v *Request) inOrganization(organization string) *Request {
 	scoped := *v
 	scoped.Organization = Organization{ID: organization}
@@ -78,7 +80,8 @@ func (v *Request) inOrganization(organization string) *Request {
 	return &scoped
 }
 
-// webhookList is what webhooks shows, webhookData what webhook does. Begins is what the form has at first.
+// webhookList and webhookData are the template data of the list of webhooks and of the page for a single webhook.
+// Begins holds the initial values of the form.
 type (
 	webhookList struct {
 		api.Webhooks
@@ -104,7 +107,7 @@ func showWebhook(get api.Operation[api.None, api.Webhook]) func(*Request) (any, 
 	}
 }
 
-// createWebhook makes a webhook or gives one a new secret, and shows that once.
+// createWebhook returns an action that creates a webhook or rotates its secret, and then shows the secret once.
 func createWebhook[In any](op api.Operation[In, api.CreatedWebhook]) Action {
 	return func(v *Request) (Result, error) {
 		created, err := runForm(v, op, v.Form, v.ID)
@@ -112,7 +115,7 @@ func createWebhook[In any](op api.Operation[In, api.CreatedWebhook]) Action {
 	}
 }
 
-// resumeWebhook lets a webhook go on that its receiver stopped.
+// resumeWebhook returns an action that resumes a webhook that was stopped by its receiver.
 func resumeWebhook(update api.Operation[api.Patch[api.WebhookFields], api.Webhook]) Action {
 	return func(v *Request) (Result, error) {
 		patch, err := api.NewPatch[api.WebhookFields](map[string]bool{"paused": false})

@@ -1,3 +1,3 @@
-// Package refusals has the texts that explain to people why they were not signed in.
-// It never reveals who exists, and never shows text from outside.
+// Package refusals provides the pages that explain to users why a sign-in was refused. The pages never reveal whether a
+// user exists, and never show text from external sources.
 package refusals

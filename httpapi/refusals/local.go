@@ -9,8 +9,8 @@ import (
 
 const pathLogin = "/login"
 
-// LocalPage returns the page of a refusal. All reasons of one class look the same, so that the page tells others
-// nothing about who exists.
+// LocalPage returns the page for a refused local sign-in. All reasons of the same class share a page, so that the page
+// does not reveal whether a user exists.
 func LocalPage(refusal *local.Refusal) Page {
 	switch refusal.Reason.Class() {
 	case local.ClassExpired:

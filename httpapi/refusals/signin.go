@@ -8,14 +8,15 @@ import (
 	"domicile/oidc"
 )
 
-// Page is what a refused sign-in looks like.
+// Page is the HTTP status and the message for a refused sign-in.
 type Page struct {
 	Status  int
 	Message ui.Message
 }
 
-// SignInPage returns the page of a refusal. All reasons of one class look the same, so that the page tells others nothing
-// about who exists; nothing that came from outside is on it.
+// SignInPage returns the page for a refused sign-in through an identity provider. Reasons of the same class generally
+// share a page, so that the page does not reveal whether a user exists. The page contains no text from external
+// sources.
 func SignInPage(refusal *oidc.Refusal) Page {
 	switch {
 	case refusal.Reason == oidc.ReasonSuspended:
@@ -75,7 +76,8 @@ func SignInPage(refusal *oidc.Refusal) Page {
 	return pageForClass(refusal.Reason.Class())
 }
 
-// suspendedPage is for people whose organization is suspended, however they sign in: they have proved who they are.
+// suspendedPage returns the page for users of a suspended organization, whichever sign-in method they used. It can
+// reveal the suspension because these users have already authenticated.
 func suspendedPage() Page {
 	return Page{http.StatusForbidden, ui.Message{
 		Tone: ui.ToneNotice, Heading: "Your organization is suspended",
@@ -85,20 +87,22 @@ func suspendedPage() Page {
 	}}
 }
 
-// MayWorkWithAnotherAccount reports whether another account at the provider may have more luck.
+// MayWorkWithAnotherAccount reports whether the sign-in might succeed with a different account at the identity
+// provider.
 func MayWorkWithAnotherAccount(refusal *oidc.Refusal) bool {
 	return refusal.Reason.Class() == oidc.ClassNotProvisioned && refusal.Reason != oidc.ReasonPlan && refusal.Reason != oidc.ReasonSuspended ||
 		refusal.Reason == oidc.ReasonProviderAccount || refusal.Provider == "access_denied"
 }
 
-// MayBeRepeatedCallback reports whether a callback may be one that came before, by "back" or "reload" say.
+// MayBeRepeatedCallback reports whether the refused callback may be a repeat of an earlier one, for example because the
+// user pressed Back or reloaded the page.
 func MayBeRepeatedCallback(refusal *oidc.Refusal) bool {
 	return refusal.Retry != nil || slices.Contains([]oidc.Reason{
 		oidc.ReasonReplayed, oidc.ReasonTransactionMissing, oidc.ReasonTransactionExpired,
 	}, refusal.Reason)
 }
 
-// NoCookiesPage is for a browser that brings back none of the cookies that it was given.
+// NoCookiesPage returns the page for a browser that sent back none of the cookies that were set.
 func NoCookiesPage() Page {
 	return Page{http.StatusBadRequest, ui.Message{
 		Tone: ui.ToneNotice, Heading: "Cookies are required",

@@ -6,7 +6,7 @@ import (
 	"domicile/internal/message"
 )
 
-// AccessOperations are those about what groups lead to, and what was given by hand.
+// AccessOperations are the operations on group mappings and manual role assignments.
 type AccessOperations struct {
 	GetAccess          Operation[None, Access]                        `call:"GET /organizations/:id/access" may:"administrator teams:read" doc:"Get an organization's group mappings"`
 	PreviewAccess      Operation[AccessTrial, AccessPreview]          `call:"POST /organizations/:id/access/preview" may:"administrator teams:read" doc:"Preview who would gain or lose access with other group mappings" is:"large" more:"Nothing is changed. The people come by page; the counts are those of all."`
@@ -22,7 +22,7 @@ type AccessOperations struct {
 	TakeRole           Operation[None, None]                          `call:"DELETE /organizations/:id/users/:user/roles/:role" may:"administrator teams:write" doc:"Take back a role that a user was given by hand"`
 }
 
-// AccessFields is how the identity provider's groups lead to teams and roles.
+// AccessFields defines how the identity provider's groups are mapped to teams and roles.
 type AccessFields struct {
 	Mode         string       `json:"mode" is:"enum=auto|manual" doc:"Auto makes a team of each group that passes the filter; manual leads groups to teams that were made by hand. The rules of the other mode are kept and do not count."`
 	Waiting      bool         `json:"waiting" doc:"Groups are received and give nothing, until this is false: for a first connection."`
@@ -32,7 +32,7 @@ type AccessFields struct {
 	Guard        Guard        `json:"guard"`
 }
 
-// Guard says when the identity provider takes away so much that people are told.
+// Guard holds the thresholds for the alert that is sent when the identity provider removes access from many users.
 type Guard struct {
 	_ struct{} `is:"partial" doc:"Owner and operator get a mail when more than so many people, and more than so many percent of those whom the identity provider manages, lose a place in a group or their account within the window. It happens all the same, and what was lost can be restored."`
 
@@ -41,7 +41,7 @@ type Guard struct {
 	Window  int64 `json:"window" is:"seconds max=86400" doc:"Seconds, a minute to a day; 0 is the default, an hour."`
 }
 
-// AutoAccess are the rules of auto mode.
+// AutoAccess holds the group mappings for auto mode.
 type AutoAccess struct {
 	_ struct{} `is:"partial" doc:"The rules of auto mode."`
 
@@ -51,7 +51,7 @@ type AutoAccess struct {
 	Roles       []GroupRole `json:"roles" is:"items=10000"`
 }
 
-// ManualAccess are the rules of manual mode.
+// ManualAccess holds the group mappings for manual mode.
 type ManualAccess struct {
 	_ struct{} `is:"partial" doc:"The rules of manual mode."`
 
@@ -60,7 +60,7 @@ type ManualAccess struct {
 	Teams       []GroupTeam `json:"teams" is:"items=10000"`
 }
 
-// GroupRole leads a group to a role in the organization.
+// GroupRole maps a group to a role in the organization.
 type GroupRole struct {
 	Group string `json:"group" is:"required length=200 text=name" doc:"A group's id or its name."`
 	Name  string `json:"group_name,omitempty" is:"length=200 text=name" doc:"What the group is called, or was if it is gone. Where a change gives another name beside the id, it is refused."`
@@ -68,13 +68,13 @@ type GroupRole struct {
 	GroupState
 }
 
-// GroupState says in answers whether the group of a rule is there.
+// GroupState indicates in responses whether the group of a mapping still exists.
 type GroupState struct {
 	Gone bool   `json:"group_gone,omitempty" doc:"The identity provider deleted the group: the rule leads nobody anywhere. Not read."`
 	Now  string `json:"group_now,omitempty" is:"length=128 text=exact" doc:"Id of the one group that has the name of the gone one now and can take its place in the rules. Not read."`
 }
 
-// GroupTeam leads a group to a team.
+// GroupTeam maps a group to a team.
 type GroupTeam struct {
 	Group    string `json:"group" is:"required length=200 text=name" doc:"A group's id or its name."`
 	Name     string `json:"group_name,omitempty" is:"length=200 text=name" doc:"What the group is called, or was if it is gone. Where a change gives another name beside the id, it is refused."`
@@ -84,17 +84,17 @@ type GroupTeam struct {
 	GroupState
 }
 
-// TakeOver names groups that are gone.
+// TakeOver selects the deleted groups whose mappings are moved to new groups of the same name.
 type TakeOver struct {
 	Groups []string `json:"groups" is:"items=1000 length=200 text=name" doc:"As the rules call them: ids, or the names that they had. None: all for which there is one group of the name now."`
 }
 
-// Conversion names people who are handed over to the identity provider with a change of the rules.
+// Conversion lists the users who are handed over to the identity provider as part of a change to the group mappings.
 type Conversion struct {
 	Convert []string `json:"convert" is:"items=3000 length=128 text=word" doc:"Ids of people who were invited and whom the identity provider takes over in the same step, such as those that the preview lists as collisions."`
 }
 
-// AccessChange puts other rules in force, as they were previewed.
+// AccessChange is a request to apply previewed group mappings.
 type AccessChange struct {
 	AccessFields
 	Confirm string `json:"confirm" is:"enum=administrator|owner" doc:"The new default role, typed by an owner: needed where everybody would be more than a member."`
@@ -103,7 +103,7 @@ type AccessChange struct {
 	Preview string `json:"preview" is:"length=64 text=word" doc:"The digest of the preview that was looked at. Where the same rules would change something else by now, they are refused (409), and the problem has the present preview."`
 }
 
-// Access is the rules in force, or some that were.
+// Access is the current version of the group mappings, or an earlier one.
 type Access struct {
 	AccessFields
 	Version  uint64     `json:"version" doc:"0: nobody has chosen any yet."`
@@ -111,19 +111,19 @@ type Access struct {
 	Modified *time.Time `json:"updated_at,omitempty" label:"changed"`
 }
 
-// AccessVersions are earlier rules that can be restored, newest first.
+// AccessVersions lists the earlier group mappings that can be restored, newest first.
 type AccessVersions struct {
 	Versions []Access `json:"versions"`
 }
 
-// AccessTrial asks what other rules would change.
+// AccessTrial is a request to preview new group mappings.
 type AccessTrial struct {
 	AccessFields
 	Conversion
 	Paging
 }
 
-// AccessPreview is what other rules would change for people.
+// AccessPreview describes how new group mappings would affect users.
 type AccessPreview struct {
 	Digest   string   `json:"preview" doc:"Goes with the change."`
 	People   int      `json:"people" doc:"How many people the organization has."`
@@ -131,7 +131,7 @@ type AccessPreview struct {
 	Lose     int      `json:"lose" doc:"How many lose one."`
 	Warnings []string `json:"warnings"`
 
-	WarningMessages []message.Message `json:"-"` // Warnings, for translation
+	WarningMessages []message.Message `json:"-"` // Warnings in translatable form
 
 	Collisions []Collision `json:"collisions" doc:"People who were invited, and whom the identity provider wanted to create: it was refused. The change may convert them."`
 
@@ -141,7 +141,7 @@ type AccessPreview struct {
 	NextPage
 }
 
-// Collision is somebody whom the identity provider could not create, because the person is there by hand.
+// Collision is a user that the identity provider could not create because the user had already been added manually.
 type Collision struct {
 	ID        string    `json:"id"`
 	UserName  string    `json:"user_name"`
@@ -149,7 +149,7 @@ type Collision struct {
 	Converted bool      `json:"converted,omitempty" doc:"The change converts the person."`
 }
 
-// TeamChange is what changes in a team.
+// TeamChange summarizes how a change to the group mappings affects a team.
 type TeamChange struct {
 	ID   string `json:"id"`
 	Name string `json:"name"`
@@ -158,14 +158,14 @@ type TeamChange struct {
 	Lose int    `json:"lose"`
 }
 
-// RoleChange is what changes for a role in the organization.
+// RoleChange summarizes how a change to the group mappings affects a role in the organization.
 type RoleChange struct {
 	Role string `json:"role"`
 	Gain int    `json:"gain"`
 	Lose int    `json:"lose"`
 }
 
-// PersonChange is somebody's access before and after.
+// PersonChange is a user's access before and after a change.
 type PersonChange struct {
 	ID       string     `json:"id"`
 	UserName string     `json:"user_name"`
@@ -173,7 +173,7 @@ type PersonChange struct {
 	After    UserAccess `json:"after"`
 }
 
-// UserAccess is the roles and teams that somebody has, and why.
+// UserAccess lists a user's roles and teams, with the reasons for each.
 type UserAccess struct {
 	Role  string       `json:"role" doc:"owner, administrator or member; empty for somebody who is deactivated."`
 	Roles []string     `json:"roles" doc:"Of the region's, beside it."`
@@ -183,12 +183,12 @@ type UserAccess struct {
 	WithoutTeam []GroupWithoutTeam `json:"groups_without_team,omitempty" label:"-" doc:"Groups of the user that make no team, because the filter leaves them out."`
 }
 
-// ExplanationQuery asks about one role or team of a user.
+// ExplanationQuery selects the role or team for which a user's access is explained.
 type ExplanationQuery struct {
 	Of string `json:"of" is:"required text=name" doc:"A role's id, or else a team's id or name."`
 }
 
-// AccessExplanation says why a user has a role or a team, or why not.
+// AccessExplanation explains why a user does or does not have a role or team.
 type AccessExplanation struct {
 	Outcome  string     `json:"outcome" is:"enum=has|unknown|filtered|deactivated|unmapped|waiting|not_provisioned|not_in_group" doc:"The first of these that is true. has: the user has it; filtered: there is no such team, because the filter leaves out the user's group of that name; unknown: there is no such role or team; deactivated: the user is deactivated; unmapped: no group is mapped to it; waiting: group mappings are on hold; not_provisioned: groups do not count for the user; not_in_group: the user is in none of the groups."`
 	UserName string     `json:"user_name"`
@@ -198,14 +198,14 @@ type AccessExplanation struct {
 	Access   UserAccess `json:"access" doc:"The part of the user's access that concerns it."`
 }
 
-// GroupWithoutTeam is a group that the filter leaves out.
+// GroupWithoutTeam is a group that does not match the filter.
 type GroupWithoutTeam struct {
 	UserGroup
 	Filter   string `json:"filter"`
 	Formerly string `json:"formerly,omitempty" doc:"Its name, and its team's, before it was renamed."`
 }
 
-// UserInTeam is somebody's place in a team.
+// UserInTeam is a user's membership in a team.
 type UserInTeam struct {
 	ID   string   `json:"id"`
 	Name string   `json:"name"`
@@ -213,7 +213,7 @@ type UserInTeam struct {
 	Why  []Reason `json:"why,omitempty"`
 }
 
-// Reason is one fact that gives somebody a role.
+// Reason is one reason why a user has a role.
 type Reason struct {
 	Kind     string     `json:"kind" is:"enum=root|default|group|grant|override" doc:"root: is the root user; default: everybody has it; group: is in a group that leads there; grant: was given it by hand; override: has another role in the team by hand."`
 	Role     string     `json:"role"`

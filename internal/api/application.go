@@ -2,7 +2,7 @@ package api
 
 import "time"
 
-// ApplicationOperations are those about applications.
+// ApplicationOperations are the operations on applications.
 type ApplicationOperations struct {
 	CreateApplication         Operation[NewApplication, CreatedApplication]    `call:"POST /applications" may:"operator applications:write" doc:"Register one of your own applications in the region" is:"made"`
 	ListApplications          Operation[None, Applications]                    `call:"GET /applications" may:"operator applications:read" doc:"List the applications"`
@@ -13,7 +13,7 @@ type ApplicationOperations struct {
 	FinishApplicationRotation Operation[None, Application]                     `call:"POST /applications/:application/finish-rotation" may:"operator applications:write" doc:"Refuse the client secret before the present one"`
 }
 
-// ApplicationFields is what is chosen about one of the SaaS company's own applications.
+// ApplicationFields holds the editable fields of one of the operator's own applications.
 type ApplicationFields struct {
 	Name           string   `json:"name" is:"required length=200 text=name" flag:"name" usage:"what to call it"`
 	RedirectURIs   []string `json:"redirect_uris" is:"required items=10 length=2000 text=uri" flag:"redirect-uri" usage:"where people come back to with a code, exactly" doc:"Where people come back to with a code: https, or http on loopback. A public application may have a scheme of its own, as in com.example.app:/callback, and use any port of 127.0.0.1 and [::1]."`
@@ -27,13 +27,13 @@ type ApplicationFields struct {
 	Attributes     []string `json:"attributes" is:"items=100 length=400 text=word" flag:"attribute" usage:"attribute of people that it gets, such as title or department" doc:"The attributes of people that it gets in the claim attributes."`
 }
 
-// NewApplication registers one.
+// NewApplication is a request to register an application.
 type NewApplication struct {
 	ApplicationFields
 	Public bool `json:"public" flag:"public" usage:"it cannot keep a secret: a script in a browser, a program on people's machines" doc:"It cannot keep a secret, and has PKCE alone. This never changes."`
 }
 
-// Application is everything but the secret.
+// Application is a registered application, without its client secret.
 type Application struct {
 	ID string `json:"id" label:"client id" doc:"Also the client_id."`
 	ApplicationFields
@@ -44,13 +44,13 @@ type Application struct {
 	Modified time.Time `json:"updated_at"`
 }
 
-// CreatedApplication is the one answer that has the secret.
+// CreatedApplication is an application with its new client secret. No other response includes the secret.
 type CreatedApplication struct {
 	Application
 	Secret Secret `json:"client_secret,omitempty" doc:"It is shown here and never again. A public application has none."`
 }
 
-// Applications is a list of them.
+// Applications is a list of applications.
 type Applications struct {
 	Applications []Application `json:"applications"`
 }

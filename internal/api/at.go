@@ -5,20 +5,20 @@ import (
 	"strings"
 )
 
-// Authority is as what somebody uses the API.
+// Authority is a caller's level of access to the API.
 type Authority uint8
 
-// The authorities. The zero value may do nothing.
+// Authority levels. The zero value grants no access.
 const (
-	Person        Authority = iota + 1 // is signed in: what is theirs, and the teams that they administer
-	BreakGlass                         // signed in by a break-glass address: the settings of sign-in only
-	Administrator                      // manages people, teams, and what groups lead to
-	Owner                              // is the organization's root user or another owner of it
-	Operator                           // runs the region: has the operator's token
+	Person        Authority = iota + 1 // any signed-in user: their own data and the teams they administer
+	BreakGlass                         // signed in with a break-glass address: sign-in settings only
+	Administrator                      // manages users, teams and group mappings
+	Owner                              // the organization's root user or another owner
+	Operator                           // runs the region and holds the operator token
 )
 
-// AtLeast reports whether somebody may do what is for least and those above it. Break-glass sessions and administrators are side by side: an
-// owner may do what either may. All but the operator act in their own organization only.
+// AtLeast reports whether a includes the required authority. BreakGlass and Administrator do not include each other,
+// and Owner includes both. Every authority except Operator applies only within the caller's own organization.
 func (a Authority) AtLeast(required Authority) bool {
 	if a == BreakGlass || required == BreakGlass {
 		return a == required || a >= Owner
@@ -26,33 +26,35 @@ func (a Authority) AtLeast(required Authority) bool {
 	return a >= required && a != 0
 }
 
-// Permission is what an operation requires of its caller: an authority and, if the caller has a list of rights, this right.
+// Permission is what an operation requires of its caller: a minimum authority and, if the caller is restricted to a
+// list of permissions, a scope that this list must include.
 type Permission struct {
-	MinAuthority Authority // of those that may; those above it may, too
-	Scope        string    // "people:read": a subject, and read, set-up or write
+	MinAuthority Authority // higher authorities are also allowed
+	Scope        string    // a subject and an action (read, set-up or write), such as "people:read"
 }
 
-// Caller is the person or key that runs an operation.
+// Caller is the user or API key that runs an operation.
 type Caller struct {
-	Actor        string // as the ledger calls it
+	Actor        string // the caller's identifier in the ledger
 	Authority    Authority
-	Name         string // what to call them on pages
-	User         string // id of the signed-in person; "" for the operator, break-glass sessions, keys and guests
-	Organization string // the only one that the caller acts in; "": whichever
+	Name         string // display name for console pages
+	User         string // ID of the signed-in user; empty for the operator, break-glass sessions, API keys and guests
+	Organization string // the caller's own organization; empty if the caller is not tied to one
 
-	Rights        []string // those of a key or of a setup link; none: all that the authority may
-	Organizations []string // those that a key of the region is limited to; none: all
-	Attributes    []string // of people, which a key or webhook gets
-	Guest         bool     // has a setup link and no account
-	ReturnURL     string   // where a guest goes in the end; "": nowhere
+	Rights        []string // permissions of an API key or setup link; if empty, only Authority limits the caller
+	Organizations []string // organizations that a region API key is limited to; empty means all
+	Attributes    []string // user attributes that an API key or webhook receives
+	Guest         bool     // true if the caller uses a setup link and has no account
+	ReturnURL     string   // where a guest is sent after finishing the setup; may be empty
 }
 
-// Can reports whether the caller may do what has this need, where the caller acts.
+// Can reports whether the caller has both the authority and the scope that perm requires. It does not check the
+// organization; see CanAccess.
 func (c *Caller) Can(perm Permission) bool {
 	return c.Authority.AtLeast(perm.MinAuthority) && c.HasScope(perm.Scope)
 }
 
-// CanAccess reports whether the caller may ask about an organization, and see that it is there.
+// CanAccess reports whether the caller may make requests about an organization and learn that it exists.
 func (c *Caller) CanAccess(organization string) bool {
 	if c.Authority == Operator {
 		return len(c.Organizations) == 0 || slices.Contains(c.Organizations, organization)
@@ -60,7 +62,7 @@ func (c *Caller) CanAccess(organization string) bool {
 	return c.Organization != "" && c.Organization == organization
 }
 
-// impliedBy lists for a right those of other subjects that include it.
+// impliedBy maps a permission to the permissions on other subjects that imply it.
 var impliedBy = map[string][]string{
 	"sessions:write": {"people:write"},
 	"owners:write":   {"teams:write", "region:write"},
@@ -70,8 +72,9 @@ var impliedBy = map[string][]string{
 	"nodes:write":    {"region:write"},
 }
 
-// HasScope reports whether the caller has a right. The right to write includes all others of its subject, and the right to set up includes
-// reading. Some rights include those of another subject, see impliedBy.
+// HasScope reports whether the caller's permissions include scope. The write permission on a subject implies all other
+// permissions on it, and set-up implies read. Some permissions also imply permissions on another subject; see
+// impliedBy.
 func (c *Caller) HasScope(scope string) bool {
 	has := func(scope string) bool { return slices.Contains(c.Rights, scope) }
 	subject, action, _ := strings.Cut(scope, ":")
@@ -79,16 +82,17 @@ func (c *Caller) HasScope(scope string) bool {
 		slices.ContainsFunc(impliedBy[scope], has)
 }
 
-// CanChangeOwners reports whether the caller may create, change and remove owners. A caller without an authority is the region itself, or
-// a person who changes their own record.
+// CanChangeOwners reports whether the caller may create, change and remove owners. A caller without an authority is
+// allowed to, because it is either the region itself or a user changing their own record.
 func (c *Caller) CanChangeOwners() bool {
 	return c.Authority == 0 || c.Can(Permission{Owner, "owners:write"})
 }
 
-// Call is the caller of an operation, and its subject: what an operation needs besides what is sent.
+// Call holds the caller and the path parameters of an operation: everything that the operation needs apart from its
+// input.
 type Call struct {
 	Caller
-	Organization string // "" for what is about the whole region
-	ID           string // of what the operation is about, within the organization or the region; "" for a list, and where it is made
-	ChildID      string // of what is asked about within that; "" mostly
+	Organization string // empty for operations on the whole region
+	ID           string // ID of the resource in the organization or region; empty for list and create operations
+	ChildID      string // ID of a nested resource, such as a team member; usually empty
 }

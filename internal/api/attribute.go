@@ -5,13 +5,13 @@ import (
 	"strings"
 )
 
-// AttributeOperations are those about the attributes of people.
+// AttributeOperations are the operations on user attributes.
 type AttributeOperations struct {
 	ListAttributes     Operation[None, Attributes]     `call:"GET /organizations/:id/attributes" may:"owner people:read" doc:"List the attributes of people, and who gets each" more:"To withhold one, change the organization's withheld_attributes."`
 	ListUserAttributes Operation[None, UserAttributes] `call:"GET /organizations/:id/users/:user/attributes" may:"administrator people:read" doc:"List a user's attributes" more:"The organization's owners and administrators see all of them, the operator those that are not withheld, and a key those of these that are on its list."`
 }
 
-// Attribute is one that people of an organization can have.
+// Attribute is an attribute that the users of an organization can have.
 type Attribute struct {
 	Name       string      `json:"name"`
 	Withheld   bool        `json:"withheld" doc:"The organization lets nobody have it."`
@@ -19,26 +19,26 @@ type Attribute struct {
 	Recipients []Recipient `json:"recipients" doc:"Who has it on their list."`
 }
 
-// Recipient has an attribute on its list.
+// Recipient is an application, API key or webhook that requests an attribute.
 type Recipient struct {
 	Kind string `json:"kind" is:"enum=application|key|webhook"`
 	Name string `json:"name"`
 }
 
-// Attributes is a list of them.
+// Attributes is a list of user attributes.
 type Attributes struct {
 	Attributes []Attribute `json:"attributes"`
 	Withheld   []string    `json:"withheld_attributes,omitempty" doc:"The organization's own list. In it, custom stands for all attributes of its schemas, including future ones."`
 }
 
-// UserAttribute is an attribute that somebody has.
+// UserAttribute is the value of an attribute for one user.
 type UserAttribute struct {
 	Name     string          `json:"name"`
 	Value    json.RawMessage `json:"value"`
 	Withheld bool            `json:"withheld" doc:"The organization lets nobody have it."`
 }
 
-// Text returns the value as people read it: a text, or a list of texts, without quotes.
+// Text formats the value for display. Strings and lists of strings are shown without quotes.
 func (a *UserAttribute) Text() string {
 	single, list := "", []string(nil)
 	switch {
@@ -50,7 +50,7 @@ func (a *UserAttribute) Text() string {
 	return string(a.Value)
 }
 
-// UserAttributes is a list of them.
+// UserAttributes is a list of one user's attributes.
 type UserAttributes struct {
 	Attributes []UserAttribute `json:"attributes"`
 }

@@ -2,7 +2,7 @@ package api
 
 import "time"
 
-// AuditOperations are those about the audit log.
+// AuditOperations are the operations on audit logs.
 type AuditOperations struct {
 	ListAudit       Operation[AuditQuery, Audit]    `call:"GET /organizations/:id/audit" may:"owner logs:read" doc:"List what people did to the organization, newest first" is:"refuses=404" more:"The last 10,000 changes of people are kept, and as many of all else. Values of people go when they are erased."`
 	SaveAudit       Operation[AuditQuery, Download] `call:"GET /organizations/:id/audit.csv" may:"owner logs:read" doc:"Get an organization's audit log as a file for spreadsheets" is:"media=text/csv"`
@@ -13,7 +13,7 @@ type AuditOperations struct {
 	ExportRegionAudit Operation[None, Download] `call:"GET /audit.jsonl" may:"operator logs:read" doc:"Get the region's whole audit log with its hash chains, signed" is:"media=text/plain"`
 }
 
-// AuditRow says who did what to an organization, or to the region, when.
+// AuditRow is an entry in the audit log of an organization or of the region.
 type AuditRow struct {
 	_ struct{} `doc:"Who did what to the organization, or to the region, when."`
 
@@ -30,7 +30,7 @@ type AuditRow struct {
 	Mentions     []Mention     `json:"mentions" label:"-" sheet:"-" doc:"What the ids in this row stand for, where that is still known."`
 }
 
-// AuditChange is a value before and after.
+// AuditChange is the old and new value of a changed field.
 type AuditChange struct {
 	_ struct{} `doc:"A value before and after. Both are empty for secrets, and for values of people who were erased."`
 
@@ -39,7 +39,7 @@ type AuditChange struct {
 	New   string `json:"new"`
 }
 
-// String tells the change in a line.
+// String formats the change as a single line.
 func (c AuditChange) String() string {
 	switch {
 	case c.Old == "" && c.New == "":
@@ -51,7 +51,7 @@ func (c AuditChange) String() string {
 	}
 }
 
-// Mention is something that a log names by its id.
+// Mention is a resource that a log entry refers to by ID.
 type Mention struct {
 	_ struct{} `doc:"What an id stands for."`
 
@@ -67,7 +67,7 @@ type Audit struct {
 	NextPage
 }
 
-// AuditQuery asks for a page of an audit log.
+// AuditQuery selects a page of an audit log.
 type AuditQuery struct {
 	User   string `json:"user" is:"text=name" flag:"user" usage:"only what this user did, or what was done to them: id, or part of a name or address" doc:"Only what this user did, and what was done to them: an id, a name or an address; where none is the same, part of one."`
 	Search string `json:"search" is:"length=200 text=name" flag:"search" usage:"only rows with this in a name, an address or a value" doc:"Only rows with this in any name, address or value."`

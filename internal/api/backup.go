@@ -2,7 +2,7 @@ package api
 
 import "time"
 
-// LastBackup is the newest backup of the region.
+// LastBackup describes the region's most recent backup.
 type LastBackup struct {
 	_ struct{} `doc:"The newest backup that was sent whole, over whichever node."`
 
@@ -21,10 +21,10 @@ type BackupWarning struct {
 	Code string `json:"code" is:"enum=data_volume|unchecked|earlier_backups" doc:"data_volume: the backups are on the volume of the node's data. unchecked: the leader cannot check the location, and takes no backups. earlier_backups: the location has backups of an earlier region, so the leader takes none."`
 }
 
-// BackupOnDataVolume is a code of BackupWarning. The others are those of backup.BlockReason.
+// BackupOnDataVolume is a BackupWarning code. The other codes are the values of backup.BlockReason.
 const BackupOnDataVolume = "data_volume"
 
-// BackupProgress is a line of the response while a backup is taken.
+// BackupProgress is one line of the streamed response that reports the progress of a backup.
 type BackupProgress struct {
 	_ struct{} `doc:"A line of the response while a backup is taken."`
 

@@ -2,7 +2,7 @@ package api
 
 import "time"
 
-// ClientOperations are those about OAuth clients of identity providers.
+// ClientOperations are the operations on the OAuth clients that identity providers use for SCIM.
 type ClientOperations struct {
 	CreateScimClient  Operation[NewScimClient, CreatedScimClient] `call:"POST /organizations/:id/scim-clients" may:"owner directory-sync:write" doc:"Make an OAuth 2.0 client for an organization's IdP" is:"made refuses=403"`
 	ListScimClients   Operation[None, ScimClients]                `call:"GET /organizations/:id/scim-clients" may:"owner directory-sync:read" doc:"List an organization's OAuth 2.0 clients and their tokens"`
@@ -11,13 +11,13 @@ type ClientOperations struct {
 	ApproveScimClient Operation[None, ScimClientApproval]         `call:"POST /organizations/:id/scim-clients/:client/approvals" may:"owner directory-sync:write" doc:"Make a code that approves a client on the authorization page" is:"status=201 refuses=409"`
 }
 
-// NewScimClient makes an OAuth 2.0 client for an organization's identity provider.
+// NewScimClient is a request to create an OAuth 2.0 client for an organization's identity provider.
 type NewScimClient struct {
 	Name         string   `json:"name" is:"required length=200 text=name" flag:"name" usage:"what to call the client in lists"`
 	RedirectURIs []string `json:"redirect_uris" is:"items=10 length=2000 text=uri" flag:"redirect-uri" usage:"where the IdP wants people back, exactly" doc:"Where the IdP wants people back after they approved; compared exactly. Without any, the client uses client credentials."`
 }
 
-// ScimClient is everything but the secret.
+// ScimClient is an OAuth 2.0 client for SCIM, without its secret.
 type ScimClient struct {
 	ID           string      `json:"id" label:"client id" doc:"Also the client_id."`
 	Name         string      `json:"name" is:"length=200"`
@@ -28,18 +28,18 @@ type ScimClient struct {
 	Tokens       []ScimToken `json:"tokens"`
 }
 
-// CreatedScimClient is the one answer that has the secret.
+// CreatedScimClient is a new client with its secret. No other response includes the secret.
 type CreatedScimClient struct {
 	ScimClient
 	Secret Secret `json:"client_secret" doc:"It is shown here and never again."`
 }
 
-// ScimClients is a list of them.
+// ScimClients is a list of SCIM clients.
 type ScimClients struct {
 	Clients []ScimClient `json:"scim_clients"`
 }
 
-// ScimClientApproval lets a person approve a client on the authorization page, once.
+// ScimClientApproval is a single-use code for approving a client on the authorization page.
 type ScimClientApproval struct {
 	Code    Secret    `json:"code" doc:"What a person enters on the authorization page, once."`
 	Expires time.Time `json:"expires_at"`

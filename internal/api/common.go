@@ -5,19 +5,19 @@ import (
 	"fmt"
 )
 
-// None is a request or an answer without a body.
+// None is the type of a request or response that has no body.
 type None struct{}
 
 const redacted = "[redacted]"
 
-// Secret is a text that travels and is never printed. JSON has it as it is.
+// Secret is a string that is redacted when it is formatted with package fmt. JSON encoding keeps the real value.
 type Secret string
 
 // Format implements fmt.Formatter.
 func (Secret) Format(f fmt.State, _ rune) { _, _ = f.Write([]byte(redacted)) }
 
-// UnmarshalText implements encoding.TextUnmarshaler. It refuses what stands for a secret where one is hidden, so that a page that
-// sends it back does not overwrite the real one.
+// UnmarshalText implements encoding.TextUnmarshaler. It rejects the redaction placeholder, so that a page that submits
+// the placeholder does not overwrite the real secret.
 func (s *Secret) UnmarshalText(text []byte) error {
 	if string(text) == redacted {
 		return errors.New("a redacted value is not a secret")
@@ -26,19 +26,19 @@ func (s *Secret) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// Paging asks for a page of a list.
+// Paging selects a page of a list.
 type Paging struct {
 	PageSize  int    `json:"page_size" is:"min=1 max=200 default=50" doc:"How many rows one answer has at most."`
 	PageToken string `json:"page_token" is:"text=exact" doc:"The next_page_token of the answer before."`
 }
 
-// Period is when something happened that a log is asked for.
+// Period limits a log query to a time range.
 type Period struct {
 	Since string `json:"since" is:"text=since" flag:"since" usage:"from this day or time on, such as 2030-01-31 or 2030-01-31T12:00:00Z" doc:"Only rows from this time on, or from the beginning of this day in UTC."`
 	Until string `json:"until" is:"text=until" flag:"until" usage:"up to the end of this day, or before this time" doc:"Only rows before this time, or up to the end of this day in UTC."`
 }
 
-// NextPage is in answers that are a page of a list.
+// NextPage is embedded in paginated responses.
 type NextPage struct {
 	NextPageToken string `json:"next_page_token,omitempty" doc:"Given while there is another page."`
 }

@@ -6,7 +6,7 @@ import (
 	"domicile/internal/message"
 )
 
-// ConnectionOperations are those about connections to identity providers.
+// ConnectionOperations are the operations on connections to identity providers.
 type ConnectionOperations struct {
 	CreateConnection   Operation[NewConnection, Connection]   `call:"POST /organizations/:id/connections" may:"operator sign-in:write" doc:"Connect an OpenID Connect provider" is:"made refuses=409" more:"The issuer's discovery document is fetched at once; what it says is in the answer. Owners ask for a connection instead, and it is reviewed: createConnectionRequest."`
 	ListConnections    Operation[None, Connections]           `call:"GET /organizations/:id/connections" may:"break-glass sign-in:read" doc:"List an organization's connections"`
@@ -22,7 +22,7 @@ type ConnectionOperations struct {
 	ListProviders      Operation[ProviderQuery, Providers]    `call:"GET /providers" may:"operator sign-in:read" doc:"List the identity providers of the region, and where their endpoints moved"`
 }
 
-// Registration is our client registration at an identity provider.
+// Registration is Domicile's client registration at an identity provider.
 type Registration struct {
 	Name           string     `json:"name" is:"length=100 text=name" flag:"name" usage:"what people call the connection; without it, its provider's name" doc:"What people call the connection; where nobody chose a name, that of its provider. Unique in the organization."`
 	Issuer         string     `json:"issuer" is:"required length=512 format=uri text=uri" flag:"issuer" usage:"the provider's authority, issuer, or the address of its discovery document" doc:"The provider's authority, with or without a slash at its end, or the address of its discovery document. What is stored is the issuer that the document names."`
@@ -39,7 +39,7 @@ type Registration struct {
 	Authoritative  bool       `json:"vouches_for_domains" flag:"vouches-for-domains" usage:"addresses count as verified where the provider does not say whether they are, as AD FS does not" doc:"The provider is the organization's own, and gives people addresses in its domains only where they are theirs: an address about which it does not say whether it is verified counts as verified. For providers that send no email_verified, such as AD FS."`
 }
 
-// NewConnection makes or replaces a connection. What is not given has its default.
+// NewConnection is a request to create or replace a connection. Omitted fields get their default values.
 type NewConnection struct {
 	Registration
 	ClientSecret        Secret   `json:"client_secret" is:"length=2048 writeonly text=credential" flag:"client-secret-file" usage:"file with our client secret there, - for standard input; without it the one that is there is kept" doc:"Required for a new connection and when issuer or client_id change; else the old one is kept."`
@@ -48,7 +48,7 @@ type NewConnection struct {
 	TrustSharedCallback bool     `json:"trust_shared_callback" flag:"trust-shared-callback" usage:"trust a provider that uses the shared redirect address and does not say who it is in its answers (RFC 9207)" doc:"The operator trusts a provider that uses the shared redirect address and does not say who it is in its answers (RFC 9207); without it such a connection is refused (409). The audit log says that it was given."`
 }
 
-// ConnectionSetup is what an administrator registers at the provider.
+// ConnectionSetup holds the URLs that an administrator registers at the identity provider.
 type ConnectionSetup struct {
 	RedirectURI     string `json:"redirect_uri" is:"format=uri" doc:"What an administrator registers at the provider."`
 	PostLogoutURI   string `json:"post_logout_redirect_uri" label:"post-logout redirect uri" is:"format=uri" doc:"Where the provider sends people back to who signed out here, and then there; the same for all connections."`
@@ -60,7 +60,7 @@ type ConnectionSetup struct {
 	CertificateURI  string `json:"certificate_uri,omitempty" is:"format=uri" doc:"Our certificate for private_key_jwt in PEM, to be uploaded at the provider; given in place of jwks_uri where the provider takes no key set (Microsoft Entra ID)."`
 }
 
-// Address returns one that is entered at the provider, by its name in JSON.
+// Address returns the URL with the given JSON name, for use in the identity provider's setup guide.
 func (s ConnectionSetup) Address(name string) string {
 	return map[string]string{
 		"redirect_uri": s.RedirectURI, "post_logout_redirect_uri": s.PostLogoutURI, "initiate_login_uri": s.InitiateURI,
@@ -68,7 +68,7 @@ func (s ConnectionSetup) Address(name string) string {
 	}[name]
 }
 
-// Connection is everything but the secrets.
+// Connection is a connection to an identity provider, without its client secrets.
 type Connection struct {
 	ID string `json:"id"`
 	Registration
@@ -84,24 +84,24 @@ type Connection struct {
 	Discovery *Discovery `json:"discovery,omitempty" label:"-"`
 }
 
-// Connections is a list of them.
+// Connections is a list of connections.
 type Connections struct {
 	Connections []Connection `json:"connections"`
 }
 
-// NewSecret is a client secret that an owner got from the provider in place of the present one.
+// NewSecret is a request to replace a connection's client secret with a new one from the identity provider.
 type NewSecret struct {
 	Secret        Secret     `json:"client_secret" is:"required length=2048 writeonly text=credential" flag:"client-secret-file" usage:"file with the new client secret, - for standard input (required)"`
 	Expires       *time.Time `json:"expires_at" flag:"expires-in" usage:"how long the provider takes it, such as 365d" doc:"When the provider stops taking the client secret, or our certificate; reminders are mailed 30, 14, 7 and 1 day before."`
 	ReplaceNewest bool       `json:"replace_newest" flag:"replace-newest" usage:"while a rotation is under way: the newest secret was wrong; keep the one before" doc:"While a rotation is under way: the newest secret was wrong; the one before stays."`
 }
 
-// AlgorithmChoice is the signing algorithm that a connection is to keep to.
+// AlgorithmChoice is the signing algorithm to pin for a connection.
 type AlgorithmChoice struct {
 	Algorithm string `json:"algorithm" is:"required length=16 text=word" doc:"The algorithm_offered, to accept it; the algorithm, to forget the offer; or empty, to take that of the next sign-in."`
 }
 
-// Metadata is as much of a provider's discovery document as is shown.
+// Metadata is the part of an identity provider's discovery document that the API returns.
 type Metadata struct {
 	Issuer                string   `json:"issuer" label:"found issuer"`
 	AuthorizationEndpoint string   `json:"authorization_endpoint" label:"found authorization endpoint"`
@@ -117,7 +117,7 @@ type Metadata struct {
 	BackChannelLogout     bool     `json:"backchannel_logout_supported" label:"back-channel logout"`
 }
 
-// Discovery is what a provider says of itself.
+// Discovery is an identity provider's metadata, with any warnings about it.
 type Discovery struct {
 	_ struct{} `doc:"What the provider's discovery document says, and what to know about it."`
 
@@ -125,12 +125,12 @@ type Discovery struct {
 	Warnings []Warning `json:"warnings" label:"warning"`
 }
 
-// Warning is something that works, but not as well as it could, or as one may think.
+// Warning describes a configuration that works, but is not ideal or may behave unexpectedly.
 type Warning struct {
 	_ struct{} `doc:"Something that works, but not as well as it could, or as one may think."`
 
 	Code   string `json:"code" label:"-" doc:"For programs."`
 	Detail string `json:"detail" doc:"For people."`
 
-	Message message.Message `json:"-"` // Detail, for translation
+	Message message.Message `json:"-"` // Detail in translatable form
 }

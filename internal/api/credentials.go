@@ -2,7 +2,7 @@ package api
 
 import "time"
 
-// Credentials is what an address signs in with here, without an identity provider.
+// Credentials holds the local sign-in methods of an email address, which work without an identity provider.
 type Credentials struct {
 	_ struct{} `doc:"What an address signs in with here, without an identity provider."`
 
@@ -16,18 +16,18 @@ type Credentials struct {
 	Modified    time.Time  `json:"updated_at"`
 }
 
-// CredentialsList is a page of them.
+// CredentialsList is a page of credentials.
 type CredentialsList struct {
 	Credentials []Credentials `json:"credentials"`
 	NextPage
 }
 
-// SetupMail says who is to set up how they sign in.
+// SetupMail is a request to send an enrollment link to an email address.
 type SetupMail struct {
 	Email string `json:"email" is:"required length=254 text=email"`
 }
 
-// Passkey is one that an address signs in with.
+// Passkey is a passkey that is registered for an email address.
 type Passkey struct {
 	Name     string     `json:"name" doc:"What its owner calls it."`
 	Created  time.Time  `json:"created_at"`

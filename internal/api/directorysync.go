@@ -1,6 +1,6 @@
 package api
 
-// DirectorySyncOperations are those about requests for SCIM.
+// DirectorySyncOperations are the operations that request, review and activate SCIM for an organization.
 type DirectorySyncOperations struct {
 	RequestDirectorySync  Operation[None, Organization]               `call:"POST /organizations/:id/directory-sync/request" may:"owner directory-sync:set-up" doc:"Ask for SCIM" is:"refuses=403|409" more:"From off. The operator reviews it; to ask together with a connection, see directory_sync there."`
 	WithdrawDirectorySync Operation[None, Organization]               `call:"POST /organizations/:id/directory-sync/withdraw" may:"owner directory-sync:write" doc:"Take a request for SCIM back" is:"refuses=403|409" more:"From requested or approved."`

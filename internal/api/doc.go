@@ -1,14 +1,20 @@
-// Package api has the operations of /api/v1, a row for each, see Operations, and its JSON as Go types, one file for each noun. The tags of a
-// field say everything else about it; body checks, the OpenAPI document and the command line follow from them, and read them with FieldsOf:
+// Package api declares the operations of /api/v1 (see Operations) and the Go types of their requests and responses,
+// with one file for each resource.
 //
-//	json   its name; omitempty: an answer may lack it
-//	is     rules: required, length (of a text), items (of a list), min, max, enum, format, default, seconds, readonly, writeonly; text: the kind
-//	       of a text in a request, by which package text reads it.
-//	       On the blank field of a type: partial, any member may be left out; open, there may be others
-//	doc    what it means, for the OpenAPI document; on the blank field, what the type is
-//	label  what people call it in tables; its name where there is none; "-" is not in them. words: what they call false and true;
-//	       none: what they call nothing, a hyphen where there is none
-//	flag   its flag on the command line; usage: what --help says of it, doc where there is none
+// Struct tags describe each field. Request validation, the OpenAPI document and the command line are derived from the
+// tags, which they read with FieldsOf:
 //
-// The package never imports another one of this module, so that every client of the API can use it.
+//   - json: the name of the field. With omitempty, a response may omit the field.
+//   - is: validation rules. These are required, length (of a string), items (of a list), min, max, enum, format,
+//     default, seconds, readonly, writeonly, and text, which selects how package text parses a string in a request. On
+//     the blank field of a struct, partial means that any field may be omitted, and open means that unknown fields are
+//     allowed.
+//   - doc: the description in the OpenAPI document. On the blank field, it describes the type.
+//   - label: the label in command-line tables. It defaults to the JSON name, and "-" hides the field.
+//   - words: the words that tables show for false and true.
+//   - none: what tables show for an empty value. It defaults to a hyphen.
+//   - flag: the name of the command-line flag.
+//   - usage: the description of the flag in --help.
+//
+// The only package of this module that api imports is internal/message, so that any API client can use it.
 package api

@@ -2,7 +2,7 @@ package api
 
 import "time"
 
-// DomainOperations are those about domains.
+// DomainOperations are the operations on email domains.
 type DomainOperations struct {
 	ClaimDomain  Operation[NewDomain, Domain]  `call:"POST /organizations/:id/domains" may:"break-glass domains:set-up" doc:"Claim an e-mail domain" is:"made refuses=409" more:"The answer says which TXT record proves it. A claim that is there already stays as it is."`
 	ListDomains  Operation[None, Domains]      `call:"GET /organizations/:id/domains" may:"break-glass domains:read" doc:"List an organization's domains and claims"`
@@ -12,12 +12,12 @@ type DomainOperations struct {
 	LookUpDomain Operation[None, DomainLookup] `call:"GET /domains/:name" may:"operator domains:read" doc:"Look up whether this region knows an e-mail domain, and where it leads" more:"A domain that is unknown here is no error. Claims that are not proved do not count, and a subdomain is a domain of its own. Each region answers for itself."`
 }
 
-// NewDomain claims a domain.
+// NewDomain is a request to claim a domain.
 type NewDomain struct {
 	Name string `json:"name" is:"required length=253 text=domain"`
 }
 
-// Domain is a domain, or a claim to one.
+// Domain is an organization's domain, or an unverified claim to a domain.
 type Domain struct {
 	Name     string        `json:"name" is:"length=253"`
 	State    string        `json:"state" is:"enum=pending|verified|lost|accepted|unclaimed" doc:"pending: claimed and not proved. verified: proved. lost: it was proved, and the record has gone for good. accepted: the operator gave it; nobody proved it. unclaimed: a request names it, and its claim was given up."`
@@ -30,7 +30,7 @@ type Domain struct {
 	Look     *DomainLook   `json:"look,omitempty"`
 }
 
-// DomainRecord proves a claim, in the DNS of the domain.
+// DomainRecord is the DNS record that verifies a claim.
 type DomainRecord struct {
 	_ struct{} `doc:"What proves the claim, in the domain's DNS."`
 
@@ -39,7 +39,7 @@ type DomainRecord struct {
 	Value string `json:"value" label:"record value"`
 }
 
-// DomainLook is what was found just now.
+// DomainLook is the result of the DNS check that a request performed.
 type DomainLook struct {
 	_ struct{} `doc:"What was found just now."`
 
@@ -49,7 +49,7 @@ type DomainLook struct {
 	Enter     string           `json:"enter,omitempty" label:"-" doc:"With found_at: the record's name as the form of a DNS service wants it, which adds the domain by itself."`
 }
 
-// DomainSighting is what one resolver said.
+// DomainSighting is the response of one DNS resolver.
 type DomainSighting struct {
 	_ struct{} `doc:"What one of the region's DNS resolvers said."`
 
@@ -58,7 +58,7 @@ type DomainSighting struct {
 	Problem string   `json:"problem,omitempty" doc:"Why there is no answer."`
 }
 
-// DomainLookup is where addresses in a domain lead.
+// DomainLookup identifies the organization and connection that serve an email domain.
 type DomainLookup struct {
 	Name         string `json:"name" is:"length=253"`
 	Known        bool   `json:"known" doc:"It belongs to an organization of this region."`
@@ -69,7 +69,7 @@ type DomainLookup struct {
 	MovedTo      string `json:"moved_to,omitempty" doc:"Address of the region to which its organization has moved."`
 }
 
-// Domains is a list of them.
+// Domains is a list of domains.
 type Domains struct {
 	Domains []Domain `json:"domains"`
 }

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// EventOperations are those about the change feed.
+// EventOperations are the operations on the event feed.
 type EventOperations struct {
 	ListEvents  Operation[EventQuery, Events] `call:"GET /events" may:"owner events:read" doc:"List what changed in * since an event" is:"after-move waits refuses=403|404|410" more:"Events come in their order, each once, and can be read as soon as the request that caused them is answered. With Accept: text/event-stream the answer goes on with what happens (server-sent events), and a client that comes again with Last-Event-ID misses nothing. 410: some events are not kept any more; read a snapshot."`
 	GetSnapshot Operation[None, Download]     `call:"GET /events/snapshot" may:"owner events:read" doc:"Get * as the events that would make it" is:"media=application/x-ndjson" more:"One event in each line. The last one has the type snapshot.end: go on with the events after its id."`
@@ -13,7 +13,7 @@ type EventOperations struct {
 	GetEventSource Operation[None, EventSource] `call:"GET /events/source" may:"owner events:read" doc:"Tell where the events of * come from" is:"after-move" more:"Store it with a copy, and compare it before you go on or read a new snapshot."`
 }
 
-// Event is a change of what applications know of an organization.
+// Event is a change to the data that applications receive about an organization.
 type Event struct {
 	ID           string           `json:"id,omitempty" doc:"Its place in the feed: ask for what comes after it. Events of a snapshot have none."`
 	Type         string           `json:"type" doc:"What happened, such as user.created or team.member.added."`
@@ -36,13 +36,13 @@ type Event struct {
 	MovedTo      string           `json:"moved_to,omitempty" doc:"With organization.moved: the address of the cluster that has it now."`
 }
 
-// EventCause says who caused an event.
+// EventCause identifies who caused an event.
 type EventCause struct {
 	Actor   string `json:"actor" doc:"As the audit log calls them."`
 	Request string `json:"request_id,omitempty" doc:"The X-Request-Id of the identity provider's request."`
 }
 
-// EventUser is a person as applications know them.
+// EventUser is a user as it appears in events.
 type EventUser struct {
 	ID          string                     `json:"id"`
 	ReferenceID string                     `json:"reference_id,omitempty" doc:"Their id in your own database."`
@@ -60,14 +60,14 @@ type EventUser struct {
 	Attributes  map[string]json.RawMessage `json:"attributes,omitempty" doc:"Those on the list of the key or webhook, by name."`
 }
 
-// EventTeam names a team.
+// EventTeam identifies a team in an event.
 type EventTeam struct {
 	ID          string `json:"id"`
 	Name        string `json:"name"`
 	ReferenceID string `json:"reference_id,omitempty" doc:"Its id in your own database."`
 }
 
-// EventLog is a row of an organization's audit log, or of its log of sign-ins.
+// EventLog is an entry in an organization's audit log or sign-in log.
 type EventLog struct {
 	Subject string `json:"subject" doc:"What it was done to, or who signed in: an id, a name or an address."`
 	Detail  string `json:"detail" doc:"What changed; how somebody signed in, or why they were refused."`
@@ -82,12 +82,12 @@ type EventConnection struct {
 	Enabled bool   `json:"enabled" doc:"People can sign in through it."`
 }
 
-// EventSession names a session that ended.
+// EventSession identifies a session that ended.
 type EventSession struct {
 	ID string `json:"id"`
 }
 
-// EventQuery asks for the events after one.
+// EventQuery selects the events that follow a position in the feed.
 type EventQuery struct {
 	After string `json:"after" is:"length=60 text=word" flag:"after" usage:"the id of the last event that you have" doc:"The id of the last event that you have; latest: the newest one; oldest: all that are kept; not given: the beginning, where everything since then is still kept."`
 	Last  int    `json:"last" is:"min=0 max=1000" doc:"In place of after: begin so many events before the newest."`
@@ -96,7 +96,7 @@ type EventQuery struct {
 	Wait  int    `json:"wait" is:"min=0 max=30" doc:"How many seconds to wait for an event if there is none."`
 }
 
-// Events are a page of the feed.
+// Events is a page of the event feed.
 type Events struct {
 	Events []Event `json:"events"`
 	Next   string  `json:"next,omitempty" doc:"Ask for what comes after it next time, also if there is no event now."`

@@ -1,6 +1,7 @@
 package api
 
-// EventSource says where the events of a feed come from. A copy is good for as long as all of it stays the same.
+// EventSource identifies the origin of an event feed. A client's copy of the data stays valid as long as all of these
+// fields are unchanged.
 type EventSource struct {
 	Region       string   `json:"region"`
 	Cluster      string   `json:"cluster"`

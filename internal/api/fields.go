@@ -6,22 +6,23 @@ import (
 	"time"
 )
 
-// Field is a field of a type of this package, as its tags describe it.
+// Field describes a field of an API type, as defined by its struct tags.
 type Field struct {
-	reflect.StructField                   // its Index begins at the struct whose fields were asked for
-	Path                string            // its name in JSON, after those of the objects around it: "sign_in.session_idle"
-	Optional            bool              // an answer may lack it
-	Rules               map[string]string // the words of its tag "is", and what follows their "="
+	reflect.StructField                   // Index is relative to the struct that was passed to FieldsOf
+	Path                string            // dotted JSON path, such as "sign_in.session_idle"
+	Optional            bool              // whether a response may omit the field
+	Rules               map[string]string // the rules in the "is" tag, mapped to their values
 }
 
-// HasRule reports whether its tag "is" has a word.
+// HasRule reports whether the field's "is" tag contains the named rule.
 func (f *Field) HasRule(name string) bool {
 	_, ok := f.Rules[name]
 	return ok
 }
 
-// FieldsOf lists the fields of a struct that JSON has, those of embedded structs in their place. An object within it is one field, unless
-// open is given and says that its own fields are listed instead.
+// FieldsOf returns the JSON fields of the struct type t, with embedded structs flattened. A nested object is returned
+// as a single field, unless expand is non-nil and returns true for it, in which case its own fields are returned
+// instead.
 func FieldsOf(t reflect.Type, expand func(reflect.StructField) bool) []Field {
 	var all []Field
 	for i := range t.NumField() {

@@ -1,6 +1,6 @@
 package api
 
-// Group is one that the identity provider sent, with what it leads to.
+// Group is a group from the identity provider, with the teams and roles that it is mapped to.
 type Group struct {
 	ID          string      `json:"id"`
 	DisplayName string      `json:"display_name"`
@@ -12,14 +12,14 @@ type Group struct {
 	Roles       []string    `json:"roles" doc:"That its members have because of it."`
 }
 
-// Groups is a page of them.
+// Groups is a page of groups.
 type Groups struct {
 	Groups []Group `json:"groups"`
 	Total  int     `json:"total" doc:"How many there are on all pages."`
 	NextPage
 }
 
-// GroupQuery asks for a page of an organization's groups, by name.
+// GroupQuery selects a page of an organization's groups, sorted by name.
 type GroupQuery struct {
 	Prefix string `json:"prefix" is:"text=name" flag:"prefix" usage:"how the name begins" doc:"Only groups whose name begins so, in any letter case."`
 	Search string `json:"search" is:"length=200 text=name" flag:"search" usage:"part of the name" doc:"Only groups with this in their name, in any letter case, with or without accents."`

@@ -2,12 +2,12 @@ package api
 
 import "encoding/json"
 
-// ImportOperations are those that take in what another service has kept.
+// ImportOperations are the operations that import data from another service.
 type ImportOperations struct {
 	ImportPart Operation[ImportPart, ImportOutcomes] `call:"POST /imports" may:"operator region:write" doc:"Import people, teams, connections and the SCIM endpoint of one organization" is:"large refuses=403|409" more:"It adds what is missing, and mails nobody; so it may be sent again. A row that cannot come does not stop the others. A large import is sent in parts, each with the teams that its rows name. The command domicile import makes these requests of files."`
 }
 
-// ImportPart is a part of what one organization brings.
+// ImportPart is one part of an organization's import.
 type ImportPart struct {
 	DryRun       bool               `json:"dry_run" doc:"Tell what would happen, and change nothing."`
 	Organization ImportOrganization `json:"organization" is:"required"`
@@ -17,7 +17,7 @@ type ImportPart struct {
 	SCIM         *ImportSCIM        `json:"scim,omitempty"`
 }
 
-// ImportOrganization says which organization is meant.
+// ImportOrganization identifies the organization to import into.
 type ImportOrganization struct {
 	_ struct{} `doc:"The organization is found by reference_id, or else by known_as. It is refused if they identify different organizations."`
 
@@ -27,7 +27,7 @@ type ImportOrganization struct {
 	New         *ImportOrganizationNew `json:"new,omitempty"`
 }
 
-// ImportOrganizationNew is what a missing organization is made with.
+// ImportOrganizationNew holds the fields for creating the organization if it does not exist.
 type ImportOrganizationNew struct {
 	_ struct{} `doc:"With this, an organization that is not there is made."`
 
@@ -37,7 +37,7 @@ type ImportOrganizationNew struct {
 	Suspended bool     `json:"suspended,omitempty"`
 }
 
-// ImportTeam is a team, or with a SCIM id a group of the identity provider's.
+// ImportTeam is a team to import. If it has a SCIM ID, it is imported as a group of the identity provider.
 type ImportTeam struct {
 	ReferenceID string          `json:"reference_id,omitempty" is:"text=exact"`
 	SCIMID      string          `json:"scim_id,omitempty" is:"text=exact" doc:"The id that the identity provider knows the group by."`
@@ -45,7 +45,7 @@ type ImportTeam struct {
 	In          []ImportPlace   `json:"in,omitempty" is:"items=1000" doc:"The groups that this group is a member of."`
 }
 
-// ImportPerson is a person.
+// ImportPerson is a user to import.
 type ImportPerson struct {
 	ID           string          `json:"id,omitempty" is:"text=exact" doc:"What applications get as sub, if it is a UUID that nobody in the region has."`
 	ReferenceID  string          `json:"reference_id,omitempty" is:"text=exact"`
@@ -61,20 +61,20 @@ type ImportPerson struct {
 	KeepAttributes  bool  `json:"keep_attributes,omitempty" doc:"An existing person who gets a scim_id gets no attributes from resource."`
 }
 
-// ImportPlace is a membership.
+// ImportPlace is a membership in one of the imported teams.
 type ImportPlace struct {
 	Team int    `json:"team" is:"required min=0 max=1999" doc:"A position in teams, from 0."`
 	Role string `json:"role,omitempty" is:"enum=member|administrator" doc:"member when not given."`
 }
 
-// ImportAccount is a person's account at the provider of a connection.
+// ImportAccount is a user's account at the identity provider of a connection.
 type ImportAccount struct {
 	Issuer   string `json:"issuer" is:"required text=exact"`
 	ClientID string `json:"client_id" is:"required text=exact"`
 	Subject  string `json:"subject" is:"required text=exact"`
 }
 
-// ImportSCIM is the SCIM endpoint that the organization had.
+// ImportSCIM is the organization's SCIM endpoint at the previous service.
 type ImportSCIM struct {
 	_ struct{} `doc:"The endpoint to take over. SCIM becomes active; send this with the last part."`
 
@@ -82,7 +82,7 @@ type ImportSCIM struct {
 	TokenSHA256 string `json:"token_sha256,omitempty" is:"length=64 text=word" doc:"The SHA-256 of its bearer token, in hex."`
 }
 
-// ImportOutcomes says what became of each row, in the order of the request.
+// ImportOutcomes holds the result for each row, in request order.
 type ImportOutcomes struct {
 	Organization ImportOutcome   `json:"organization"`
 	Connections  []ImportOutcome `json:"connections"`
@@ -91,7 +91,7 @@ type ImportOutcomes struct {
 	SCIM         *ImportOutcome  `json:"scim,omitempty"`
 }
 
-// What becomes of a row of an import.
+// Values of ImportOutcome.Outcome.
 const (
 	ImportCreated   = "created"
 	ImportCompleted = "completed"
@@ -99,7 +99,7 @@ const (
 	ImportRefused   = "refused"
 )
 
-// ImportOutcome is what became of one row.
+// ImportOutcome is the result of importing one row.
 type ImportOutcome struct {
 	Outcome string   `json:"outcome" is:"enum=created|completed|unchanged|refused" doc:"completed: it was there, and got what it lacked."`
 	ID      string   `json:"id,omitempty" doc:"Its id here."`

@@ -2,7 +2,7 @@ package api
 
 import "time"
 
-// KeyOperations are those about keys and links.
+// KeyOperations are the operations on API keys, setup links and console links.
 type KeyOperations struct {
 	CreateKey                      Operation[NewRegionKey, CreatedKey]       `call:"POST /keys" may:"operator keys:write" doc:"Make a key that acts as the operator, as far as its rights go" is:"made refuses=403"`
 	ListKeys                       Operation[None, Keys]                     `call:"GET /keys" may:"operator keys:read" doc:"List the region's keys, and the browsers in which the operator opened the console"`
@@ -18,7 +18,7 @@ type KeyOperations struct {
 	CreateConsoleLink              Operation[None, ConsoleLink]              `call:"POST /console-links" may:"operator keys:write" doc:"Make a link that opens the console in the operator's browser" is:"status=201 refuses=403" more:"It works once, within ten minutes. The browser acts as the operator for 12 hours, or until it is revoked as a key."`
 }
 
-// NewKey makes a key for a program.
+// NewKey is a request to create an API key.
 type NewKey struct {
 	Name       string     `json:"name" is:"required length=200 text=name" flag:"name" usage:"which program has it"`
 	Rights     []string   `json:"rights" is:"required items=30 enum=organizations:read|organizations:write|sign-in:read|sign-in:write|domains:read|domains:write|directory-sync:read|directory-sync:write|people:read|people:write|sessions:write|teams:read|teams:write|applications:read|applications:write|events:read|events:write|logs:read|keys:read|keys:write|region:read|region:write|owners:write|backups:read|backups:write|nodes:read|nodes:write" flag:"right" usage:"what it may read or change, such as people:read or teams:write" doc:"What the key may do: a subject and read or write; who may write may read. The operations say which right they want. owners:write lets people:write also create, change and remove owners. region includes backups and nodes; region:write can also import and restore any organization, owners and credentials included."`
@@ -26,13 +26,13 @@ type NewKey struct {
 	Attributes []string   `json:"attributes" is:"items=100 length=400 text=word" none:"none" flag:"attribute" usage:"attribute of people that it gets, such as department" doc:"Attributes of people that it gets, unless an organization withholds them."`
 }
 
-// NewRegionKey makes one that acts as the operator.
+// NewRegionKey is a request to create an API key that acts as the operator.
 type NewRegionKey struct {
 	NewKey
 	Organizations []string `json:"organizations" is:"items=100 length=128 text=word" flag:"organization" usage:"organization that it is limited to (all when not given)" doc:"Ids or slugs of the organizations that the key is limited to; it sees nothing else of the region then. None: all."`
 }
 
-// Key is everything but the key itself.
+// Key describes an API key, without its secret value.
 type Key struct {
 	ID            string     `json:"id"`
 	Kind          string     `json:"kind" is:"enum=program|browser" doc:"browser: a link that opens the console in a browser, and the browser that it opened."`
@@ -49,18 +49,18 @@ type Key struct {
 	LastIP        string     `json:"last_ip,omitempty" doc:"From where it was used last."`
 }
 
-// CreatedKey is the one answer that has the key.
+// CreatedKey is a new API key with its secret value. No other response includes the secret.
 type CreatedKey struct {
 	Key
 	Secret Secret `json:"key" doc:"Authorization: Bearer …. It is shown here and never again."`
 }
 
-// Keys is a list of them.
+// Keys is a list of API keys.
 type Keys struct {
 	Keys []Key `json:"keys"`
 }
 
-// KeyRevocation says how a key is revoked.
+// KeyRevocation holds the options for revoking an API key.
 type KeyRevocation struct {
 	Cascade bool `json:"cascade" flag:"cascade" usage:"also revoke the keys and setup links that it created" doc:"Also revoke the keys and setup links that the key created, and those that they created. The key itself may be revoked already."`
 }
@@ -75,12 +75,12 @@ type KeyDescendant struct {
 	Expires      time.Time `json:"expires_at"`
 }
 
-// KeyDescendants lists them, each after its creator.
+// KeyDescendants lists the descendants of an API key. Each one appears after the key that created it.
 type KeyDescendants struct {
 	Descendants []KeyDescendant `json:"descendants"`
 }
 
-// ConsoleLink opens the console once.
+// ConsoleLink is a single-use link that signs the operator in to the console.
 type ConsoleLink struct {
 	ID      string    `json:"id" doc:"Of the key that it is in the list of keys; deleting it ends the browser's session."`
 	URL     Secret    `json:"url" doc:"Opens the console in one browser, once. It is shown here and never again."`

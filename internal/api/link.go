@@ -2,7 +2,7 @@ package api
 
 import "time"
 
-// LinkOperations are those about identities that are tied to users.
+// LinkOperations are the operations on the links between users and their identities at identity providers.
 type LinkOperations struct {
 	ListLinks     Operation[Paging, Links] `call:"GET /organizations/:id/links" may:"owner people:read" doc:"List the identities that are tied to users" is:"refuses=404"`
 	ListUserLinks Operation[None, Links]   `call:"GET /organizations/:id/users/:user/links" may:"owner people:read" doc:"List the identities that are tied to a user"`
@@ -10,7 +10,7 @@ type LinkOperations struct {
 	DeleteLink    Operation[None, None]    `call:"DELETE /organizations/:id/users/:user/links/:link" may:"owner people:write" doc:"Unlink an identity from a user" more:"The user's sessions through the connection end. At the next sign-in the identity is tied anew, by the rules of the first time."`
 }
 
-// Link ties an identity at a provider to a user.
+// Link associates an identity at an identity provider with a user.
 type Link struct {
 	_ struct{} `doc:"An identity at a provider that is tied to a user: the person behind it there is the user here."`
 
@@ -23,7 +23,7 @@ type Link struct {
 	Created    time.Time `json:"created_at"`
 }
 
-// Links is a page of them.
+// Links is a page of identity links.
 type Links struct {
 	Links []Link `json:"links"`
 	NextPage

@@ -2,7 +2,7 @@ package api
 
 import "time"
 
-// LossOperations are those about what was taken away.
+// LossOperations are the operations that list and restore access that users have lost.
 type LossOperations struct {
 	ListLosses         Operation[Paging, Losses]                `call:"GET /organizations/:id/losses" may:"owner teams:read" doc:"List what was taken away from people, the last first" more:"By the identity provider: places in groups, and accounts that were deactivated or deleted. By it or anybody: teams and roles. They are kept for 30 days. What the identity provider, or one person, takes without a pause of ten minutes is one loss, for an hour at most."`
 	GetLoss            Operation[Paging, LossWithPeople]        `call:"GET /organizations/:id/losses/:loss" may:"owner teams:read" doc:"Tell who lost what, when, by whom and why"`
@@ -10,7 +10,7 @@ type LossOperations struct {
 	EndLossRestoration Operation[RestorationEnd, None]          `call:"DELETE /organizations/:id/losses/:loss/restore" may:"owner teams:write" doc:"Take away again what was restored"`
 }
 
-// Loss is what the identity provider, or one person, took away in one go.
+// Loss is the access that the identity provider or one user removed in a single series of changes.
 type Loss struct {
 	ID          string    `json:"id"`
 	Begun       time.Time `json:"begun_at" label:"begun"`
@@ -23,24 +23,24 @@ type Loss struct {
 	Restored    int       `json:"restored" doc:"Places in groups that were restored and still stand beside what the identity provider says, and teams and roles that were given back."`
 	RestoredBy  string    `json:"restored_by,omitempty" label:"restored by"`
 	Until       time.Time `json:"restorable_until" label:"restorable until"`
-	LossCause             // what took something from the most people
+	LossCause             // the cause that affected the most users
 }
 
-// LossCause says what took something away.
+// LossCause describes why access was lost.
 type LossCause struct {
 	Why string `json:"why,omitempty" doc:"What took it away, in words; of a loss, what took something from the most people."`
 
-	Reason string `json:"-"` // Why before its values are filled in, for other languages
+	Reason string `json:"-"` // format string of Why, for translation
 	Values []any  `json:"-"`
 }
 
-// Losses is a page of them, newest first.
+// Losses is a page of losses, newest first.
 type Losses struct {
 	Losses []Loss `json:"losses"`
 	NextPage
 }
 
-// LossWithPeople is a loss and a page of those who lost something.
+// LossWithPeople is a loss with a page of the affected users.
 type LossWithPeople struct {
 	Loss
 	Steps []LossStep   `json:"steps" label:"-" doc:"What happened, the first first, up to 200."`
@@ -48,7 +48,7 @@ type LossWithPeople struct {
 	NextPage
 }
 
-// LossStep is a part of a loss: what had the same cause, without a pause of ten seconds.
+// LossStep is a part of a loss: a series of changes with the same cause that are less than ten seconds apart.
 type LossStep struct {
 	At      time.Time `json:"at"`
 	Last    time.Time `json:"last_at"`
@@ -59,7 +59,7 @@ type LossStep struct {
 	LossCause
 }
 
-// LossOfUser is what somebody lost.
+// LossOfUser is the access that one user lost.
 type LossOfUser struct {
 	ID       string      `json:"id"`
 	UserName string      `json:"user_name"`
@@ -69,7 +69,7 @@ type LossOfUser struct {
 	Lost     []LostThing `json:"lost" doc:"All that the person lost, the first first."`
 }
 
-// LostThing is something that somebody lost.
+// LostThing is an account, group membership, team membership or role that a user lost.
 type LostThing struct {
 	What    string     `json:"what" is:"enum=account|group|team|role" doc:"group: a place in a group, with what the group leads to; team, role: lost without that."`
 	ID      string     `json:"id,omitempty" doc:"Of the group or team."`
@@ -82,14 +82,14 @@ type LostThing struct {
 	LossCause
 }
 
-// LostGroup is a group in which somebody lost their place.
+// LostGroup is a group from which a user was removed.
 type LostGroup struct {
 	ID          string `json:"id,omitempty" doc:"Missing where it is not known any more what the group was."`
 	DisplayName string `json:"display_name,omitempty"`
 	Now         string `json:"now" is:"enum=lost|restored|returned" doc:"lost: the person is not in the group; restored: an owner restored the place; returned: the identity provider gave it back."`
 }
 
-// LossRestoration says what to restore of a loss. What all of it names is restored.
+// LossRestoration selects the parts of a loss to restore. Only access that matches all filters is restored.
 type LossRestoration struct {
 	Users  []string   `json:"users" is:"items=1000 length=128 text=word" doc:"Ids of those who get back what they lost; none: everybody."`
 	Groups []string   `json:"groups" is:"items=100 length=200 text=name" doc:"Only what was lost through these groups: their names, then or now, or ids."`
@@ -103,7 +103,7 @@ type LossRestored struct {
 	LeftOut int `json:"left_out" label:"left out" doc:"How many people got nothing back, because they are deactivated or deleted."`
 }
 
-// RestorationEnd says for whom a restoration ends.
+// RestorationEnd selects the user whose restored access is removed.
 type RestorationEnd struct {
 	User string `json:"user" is:"length=128 text=word" doc:"Only for this user; not given: for everybody."`
 }

@@ -25,7 +25,7 @@ type Member struct {
 	Divergence string `json:"divergence,omitempty" is:"enum=excluded|disputed|mismatched" doc:"Given if its data differs from that of other nodes. excluded: a majority has other data, and the node serves nothing. disputed: no version has a majority, and writes are stopped. mismatched: no version has a majority, and the region keeps serving."`
 }
 
-// Members is a list of them.
+// Members is a list of the region's nodes.
 type Members struct {
 	Members []Member        `json:"members"`
 	Removed []RemovedMember `json:"removed,omitempty" doc:"Nodes that may not join, because an operator removed them."`
@@ -40,7 +40,7 @@ type RemovedMember struct {
 	By      string    `json:"by,omitempty" doc:"Who removed it."`
 }
 
-// LeaderTransfer says who is to lead.
+// LeaderTransfer selects the node that becomes the new leader.
 type LeaderTransfer struct {
 	To *string `json:"to,omitempty" is:"text=word" doc:"A member's id or its node name. Default: any voter that answers."`
 }

@@ -5,7 +5,8 @@ import (
 	"time"
 )
 
-// MoveOperations take an organization to another cluster. The first ones are for the cluster that it leaves, the others for the one where it arrives.
+// MoveOperations are the operations that move an organization to another cluster. The first group runs on the source
+// cluster, and the second on the destination.
 type MoveOperations struct {
 	GetMove       Operation[None, MoveStatus]        `call:"GET /organizations/:id/move" may:"owner organizations:read" doc:"Get the state of an organization's move" is:"after-move"`
 	RequestMove   Operation[Destination, MoveStatus] `call:"PUT /organizations/:id/move" may:"operator region:write" doc:"Ask the owners of an organization to consent to a move" is:"refuses=409"`
@@ -23,7 +24,7 @@ type MoveOperations struct {
 	ImportArchive      Operation[Import, Arrival]    `call:"POST /arrivals" may:"operator region:write" doc:"Make an organization from an uploaded archive" is:"large refuses=409" more:"An archive that was made before the organization was frozen is only checked. Repeating the request returns a receipt again."`
 }
 
-// Destination is a cluster that organizations can move to. Nothing in it is secret.
+// Destination describes a cluster that organizations can move to. It contains no secrets.
 type Destination struct {
 	Region   string `json:"region" is:"required length=63 text=slug"`
 	Name     string `json:"name" is:"required length=200 text=name" doc:"Of the region."`
@@ -33,7 +34,7 @@ type Destination struct {
 	Key      string `json:"public_key" is:"required length=64 text=word"`
 }
 
-// MoveStatus is the latest move of an organization.
+// MoveStatus is the status of an organization's most recent move.
 type MoveStatus struct {
 	State    string       `json:"state" is:"enum=none|requested|consented|frozen|left|arrived"`
 	Other    *Destination `json:"other,omitempty" doc:"Where it goes, or where it arrived from."`
@@ -43,7 +44,7 @@ type MoveStatus struct {
 	WithinRegion bool `json:"within_region,omitempty" label:"-" doc:"The other cluster is in the same region."`
 }
 
-// MoveTask is something that does not move by itself.
+// MoveTask is a manual task that a move requires.
 type MoveTask struct {
 	Who    string `json:"who" is:"enum=operator|owner|people"`
 	What   string `json:"what"`
@@ -51,21 +52,21 @@ type MoveTask struct {
 	Before bool   `json:"before,omitempty" doc:"It has to be done before the move."`
 }
 
-// IsAddress reports whether the value is something to enter, and not a name.
+// IsAddress reports whether Value is a URL to configure, as opposed to a name.
 func (t MoveTask) IsAddress() bool { return strings.Contains(t.Value, "://") }
 
-// MoveConsent names what an owner consents to.
+// MoveConsent is an owner's consent to a move to a specific region.
 type MoveConsent struct {
 	Region string `json:"region" is:"required length=63 text=slug" flag:"to" usage:"id of the region that the organization may move to" doc:"The id of the region that the organization may move to."`
 }
 
-// ArchiveOrder says which archive is wanted.
+// ArchiveOrder holds the options for creating an archive.
 type ArchiveOrder struct {
 	Have    []string     `json:"have,omitempty" is:"items=32768 length=22 text=exact" doc:"Parts to leave out, because the other cluster has them."`
 	CopyFor *Destination `json:"copy_for,omitempty" doc:"Makes a copy for this test region: without secrets, webhooks, logs, and people's names and addresses."`
 }
 
-// Envelope is a line of an archive, or a receipt. Only the two clusters can read or change it.
+// Envelope is one line of an archive, or a receipt. Only the source and destination clusters can read or modify it.
 type Envelope struct {
 	_            struct{} `is:"open" doc:"Pass it on unchanged."`
 	Format       int      `json:"domicile_archive" is:"required" doc:"The version of the format."`
@@ -85,12 +86,12 @@ const (
 	EnvelopeReceipt = "receipt"
 )
 
-// ArchiveParts are those that a cluster has of an organization.
+// ArchiveParts lists the archive parts that have been uploaded to a cluster for an organization.
 type ArchiveParts struct {
 	Parts []string `json:"parts"`
 }
 
-// Import asks for an organization to be made of its parts.
+// Import is a request to create an organization from its uploaded archive parts.
 type Import struct {
 	Index Envelope `json:"index" is:"required"`
 	Slug  string   `json:"slug,omitempty" is:"length=63 text=slug" doc:"Another slug, if its own is taken here."`

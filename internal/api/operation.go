@@ -10,18 +10,28 @@ import (
 	"unicode"
 )
 
-// Operations has a row for each thing that the API does. Its name is that of the field; its types say what is sent and answered, and the
-// tags all else:
+// Operations declares every operation of the API as a struct field. The field name is the name of the operation, and
+// the type parameters are its request and response types. The tags define the rest:
 //
-//	call   method and path below /api/v1
-//	may    the least authority that may do it, and the right that a key has to have; without a right it is for any signed-in person, by their
-//	       session, and without the tag for everybody
-//	doc    what it does. * stands for whose it is, where each organization and the region have the same: then both are there
-//	more   what else there is to know
-//	is     made, its answer has what was made, at an address of its own; status, of success, where it is another than usual; media, of an answer
-//	       that is no JSON; query, what is sent stands in the query, also of a POST; large, lists thousands of ids or carries a document; waits,
-//	       may answer long after it was asked; asks-others, makes the region ask a host that the caller names; refuses, statuses besides
-//	       those that every operation of its kind has; after-move, is also answered for an organization that has left
+//   - call: the HTTP method and the path below /api/v1.
+//   - may: the minimum authority, followed by the permission that an API key needs. Without a permission, any user with
+//     a session can run the operation. Without the tag, the operation is public.
+//   - doc: the summary. An operation that exists both for organizations and for the region uses * as a placeholder for
+//     "an organization" or "the region".
+//   - more: the longer description.
+//   - is: a list of options.
+//
+// The options are:
+//
+//   - made: the response is a newly created resource with its own URL.
+//   - status: the success status, if it is not the default.
+//   - media: the media type of a response that is not JSON.
+//   - query: the input is read from the query string, even for a POST.
+//   - large: the request can contain thousands of IDs or a document.
+//   - waits: the response can take a long time.
+//   - asks-others: the region contacts a host that the caller chooses.
+//   - refuses: error statuses in addition to those of all similar operations.
+//   - after-move: the operation also works for an organization that has moved away.
 type Operations struct {
 	RegionOperations        `chapter:"Region"`
 	ApplicationOperations   `chapter:"Applications"`
@@ -54,7 +64,7 @@ type Operations struct {
 	DomainOperations        `chapter:"Domains"`
 	OwnOperations           `chapter:"Session"`
 
-	Region struct { // what the region has as each organization does
+	Region struct { // region-wide variants of the operations on organizations
 		EventOperations   `chapter:"Events"`
 		WebhookOperations `chapter:"Webhooks"`
 	}
@@ -64,33 +74,33 @@ type Operations struct {
 	} `chapter:"Meta"`
 }
 
-// Do has the operations of the API by their names, as in api.Do.CreateRole.
+// Do holds the operations of the API by name, as in api.Do.CreateRole.
 var Do, specs = buildOperations()
 
-// Specs lists the operations of the API.
+// Specs returns the specs of all API operations.
 func Specs() []Spec { return specs }
 
-// Operation is one of the API. In is what is sent, as a body or a query, and Out what is answered. It has no methods of its own: every
-// package that mentions Do would compile them for all operations.
+// Operation is an API operation. In is the type of its request body or query, and Out is the type of its response.
+// Operation declares no methods, because every package that refers to Do would compile them for every operation.
 type Operation[In, Out any] struct {
 	Spec
 	_ [0]*In
 	_ [0]*Out
 }
 
-// Spec is what there is to say of an operation.
+// Spec describes an operation independently of its type parameters. See Operations for the tags from which it is built.
 type Spec struct {
-	ID      string // createRole
-	Chapter string // of the OpenAPI document
+	ID      string // such as "createRole"
+	Chapter string // section of the OpenAPI document
 	Method  string
-	Path    string // /api/v1/roles/:role
+	Path    string // such as "/api/v1/roles/:role"
 	Permission
 	Summary     string
 	Description string
 	In, Out     reflect.Type
 
 	Creates           bool
-	Status            int // of success; 0: as it follows from the rest
+	Status            int // success status; 0 selects the default
 	MediaType         string
 	FromQuery         bool
 	Large             bool
@@ -100,10 +110,10 @@ type Spec struct {
 	ErrorStatuses     []int
 }
 
-// Allows reports whether somebody may run the operation, where they act.
+// Allows reports whether the caller has permission to run the operation. It does not check the organization.
 func (s Spec) Allows(caller Caller) bool { return caller.Can(s.Permission) }
 
-// Endpoint returns method and path of the operation, about an organization and something in it.
+// Endpoint returns the method and path of the operation, with the given organization and resource ID filled in.
 func (s Spec) Endpoint(organization, id string) string {
 	path := strings.Replace(s.Path, OrganizationsPath+"/:id", OrganizationsPath+"/"+organization, 1)
 	if before, after, hasParam := strings.Cut(path, "/:"); hasParam {
@@ -113,7 +123,8 @@ func (s Spec) Endpoint(organization, id string) string {
 	return s.Method + " " + path
 }
 
-// Base is where the API is, and OrganizationsPath where all that belongs to an organization is, below its id.
+// Base is the path prefix of the API. All resources of an organization are below OrganizationsPath, followed by the
+// organization's ID.
 const (
 	Base              = "/api/v1"
 	OrganizationsPath = Base + "/organizations"
@@ -123,7 +134,7 @@ var authorities = map[string]Authority{
 	"": 0, "person": Person, "break-glass": BreakGlass, "administrator": Administrator, "owner": Owner, "operator": Operator,
 }
 
-// buildOperations fills in the rows of all operations from their tags.
+// buildOperations fills in the Spec of every operation from its struct tags. It also returns the specs as a list.
 func buildOperations() (*Operations, []Spec) {
 	all := new(Operations)
 	var specs []Spec
@@ -163,7 +174,7 @@ func parseSpec(field *reflect.StructField, chapter string, region bool) Spec {
 	case region:
 		verb := 1 + strings.IndexFunc(field.Name[1:], unicode.IsUpper)
 		spec.ID, spec.Summary = spec.ID[:verb]+"Region"+spec.ID[verb:], before+"the region"+after
-		spec.MinAuthority, spec.CallsExternalHost = Operator, false // the operator may ask as often as necessary
+		spec.MinAuthority, spec.CallsExternalHost = Operator, false // the operator's outbound requests are not rate limited
 	case hasPlaceholder:
 		spec.Path, spec.Summary = OrganizationsPath+"/:id"+path, before+"an organization"+after
 	}
@@ -206,18 +217,19 @@ func parseInts(text string) (all []int) {
 	return all
 }
 
-// Method is how a service does what an operation asks for.
+// Method is the signature of a service method that implements an operation.
 type Method[In, Out any] = func(context.Context, Call, In) (Out, error)
 
-// Handler is an operation with the method that runs it, of whichever service.
+// Handler pairs an operation with the service method that implements it.
 type Handler struct {
 	Spec
-	method any // a Method of the operation's types
-	// Run is for callers that do not know the types: read gets a pointer to what is sent, and out is one to what is answered.
+	method any // a Method with the operation's In and Out types
+	// Run runs the operation for callers that do not know its types. It calls read with a pointer to the request to
+	// fill in, and returns a pointer to the response.
 	Run func(ctx context.Context, call Call, read func(in any) error) (out any, err error)
 }
 
-// Bind binds an operation to the method that runs it.
+// Bind returns a Handler that runs operation o with the given method.
 func Bind[In, Out any](o Operation[In, Out], method Method[In, Out]) Handler {
 	return Handler{o.Spec, method, func(ctx context.Context, call Call, read func(any) error) (any, error) {
 		in, out := new(In), new(Out)
@@ -229,13 +241,13 @@ func Bind[In, Out any](o Operation[In, Out], method Method[In, Out]) Handler {
 	}}
 }
 
-// Runner has the methods of operations.
+// Runner provides the handlers of operations.
 type Runner interface {
-	// Authorize returns an operation with its method, if the caller may have it run there.
+	// Authorize returns the handler of an operation, or an error if the caller is not allowed to run it.
 	Authorize(operation Spec, call Call) (Handler, error)
 }
 
-// Run does what is asked if the caller may have it done.
+// Run checks the caller's permission and then runs operation o.
 func Run[In, Out any](ctx context.Context, runner Runner, o Operation[In, Out], call Call, in In) (Out, error) {
 	handler, err := runner.Authorize(o.Spec, call)
 	if err != nil {
@@ -244,14 +256,14 @@ func Run[In, Out any](ctx context.Context, runner Runner, o Operation[In, Out], 
 	return handler.method.(Method[In, Out])(ctx, call, in)
 }
 
-// Download is an answer of any length, which is made while it is sent.
+// Download is a response of arbitrary length that is generated while it is being sent.
 type Download struct {
-	Name  string // of the file; "": it is none
+	Name  string // file name; empty if the response is not a file
 	Write func(ctx context.Context, w io.WriteCloser) error
-	Flush bool // each write is sent at once
+	Flush bool // whether to flush after every write
 }
 
-// NewFileDownload is the Download of what is there already.
+// NewFileDownload returns a Download for a file whose content is already in memory.
 func NewFileDownload(name string, content []byte) Download {
 	return Download{Name: name, Write: func(_ context.Context, w io.WriteCloser) error {
 		_, err := w.Write(content)

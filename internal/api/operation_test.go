@@ -16,7 +16,7 @@ func TestSpec_Endpoint(t *testing.T) {
 	}
 }
 
-// What the region has as each organization does is told of the region, and is the operator's.
+// The region variant of an operation has its own ID and summary, and requires the operator.
 func TestOperations_regionVariantRequiresOperator(t *testing.T) {
 	regional, perOrg := Do.Region.TestWebhook, Do.TestWebhook
 	if regional.ID != "testRegionWebhook" || regional.Summary != "Send a webhook of the region a test event" || regional.MinAuthority != Operator || regional.CallsExternalHost {

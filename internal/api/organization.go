@@ -2,7 +2,7 @@ package api
 
 import "time"
 
-// OrganizationOperations are those about organizations.
+// OrganizationOperations are the operations on organizations.
 type OrganizationOperations struct {
 	CreateOrganization Operation[NewOrganization, Organization]           `call:"POST /organizations" may:"operator organizations:write" doc:"Make an organization" is:"made refuses=403|409"`
 	ListOrganizations  Operation[OrganizationQuery, Organizations]        `call:"GET /organizations" may:"operator organizations:read" doc:"List organizations"`
@@ -11,7 +11,8 @@ type OrganizationOperations struct {
 	DeleteOrganization Operation[None, None]                              `call:"DELETE /organizations/:id" may:"operator organizations:write" doc:"Delete an organization and everything in it" more:"People, groups, tokens, connections and sessions of the organization are gone at once. A region that keeps backups saves a copy first, from which the operator can undo the deletion."`
 }
 
-// OrganizationFields is what is chosen about an organization. Only the operator may change a field without the tag may.
+// OrganizationFields holds the editable fields of an organization. Fields without a "may" tag can be changed only by
+// the operator.
 type OrganizationFields struct {
 	Name         string       `json:"name" may:"owner" is:"required length=200 text=name" flag:"name" usage:"name for people"`
 	Domains      []string     `json:"domains" is:"items=100 length=253 text=domain" flag:"domain" usage:"e-mail domain" doc:"E-mail domains in their ASCII form, each in one organization of the region."`
@@ -31,14 +32,14 @@ type OrganizationFields struct {
 	Withheld     []string     `json:"withheld_attributes,omitempty" may:"owner" is:"items=100 length=400 text=word" flag:"withhold" usage:"attribute of people that no application, key or webhook gets" doc:"Attributes of people that no application, key or webhook gets."`
 }
 
-// Root is the root user, whom SCIM never sees.
+// Root is an organization's root user, which is not visible through SCIM.
 type Root struct {
 	_ struct{} `doc:"The root user, whom SCIM never sees. An empty address takes it away."`
 
 	Email string `json:"email" is:"required length=254 text=email" flag:"root-email" usage:"address of the root user"`
 }
 
-// SignInPolicy is what an organization chooses about sessions.
+// SignInPolicy holds an organization's sign-in and session settings.
 type SignInPolicy struct {
 	_ struct{} `is:"partial" doc:"What an organization chooses about sessions. Members that are not given stay as they are."`
 
@@ -47,7 +48,7 @@ type SignInPolicy struct {
 	RequireSSO      bool  `json:"require_sso" label:"sso required" flag:"require-sso" usage:"invited people in the domains sign in through the identity provider only" doc:"Invited people with an address in one of the organization's domains sign in through its identity provider only."`
 }
 
-// PhonePolicy is what provisioned people may do with their telephone number.
+// PhonePolicy controls whether provisioned users can change their phone number.
 type PhonePolicy struct {
 	_ struct{} `is:"partial" doc:"What provisioned people may do with their telephone number; applications are told as organization.phone_policy."`
 
@@ -55,20 +56,20 @@ type PhonePolicy struct {
 	MustConfirm bool `json:"must_confirm" label:"must be confirmed" flag:"phone-must-confirm" usage:"a changed telephone number must be confirmed" doc:"A changed one counts only once it is confirmed, with a code that is sent to it."`
 }
 
-// NewOrganization makes an organization.
+// NewOrganization is a request to create an organization.
 type NewOrganization struct {
 	Slug string `json:"slug" is:"required length=63 text=slug" doc:"Unique in the region: lower-case letters, digits, inner hyphens."`
 	OrganizationFields
 }
 
-// OrganizationChange changes one.
+// OrganizationChange is a request to update an organization.
 type OrganizationChange struct {
 	_ struct{} `doc:"Members that are not given stay as they are."`
 
 	OrganizationFields
 }
 
-// Organization has the addresses that its people need.
+// Organization is an organization with its SCIM and sign-in URLs.
 type Organization struct {
 	ID   string `json:"id"`
 	Slug string `json:"slug" is:"length=63" doc:"Unique in the region: lower-case letters, digits, inner hyphens."`
@@ -81,13 +82,13 @@ type Organization struct {
 	Modified time.Time `json:"updated_at"`
 }
 
-// Organizations is a page of them.
+// Organizations is a page of organizations.
 type Organizations struct {
 	Organizations []Organization `json:"organizations"`
 	NextPage
 }
 
-// OrganizationQuery asks for a page of organizations.
+// OrganizationQuery selects a page of organizations.
 type OrganizationQuery struct {
 	Slug        string  `json:"slug" is:"length=63 text=slug" doc:"Only the organization with this slug."`
 	ReferenceID *string `json:"reference_id,omitempty" is:"length=128 text=word" flag:"reference-id" usage:"its id in your own database" doc:"Only the organization with this reference id; an empty one finds none."`

@@ -2,7 +2,7 @@ package api
 
 import "time"
 
-// OwnOperations are those about the person who is signed in.
+// OwnOperations are the operations that signed-in users run on their own sessions and phone number.
 type OwnOperations struct {
 	GetSession       Operation[None, Session]               `call:"GET /session" may:"person" doc:"Get who is signed in" is:"refuses=401|503" more:"Reads the session cookie of the sign-in. It asks nothing but this node's memory."`
 	ListOwnSessions  Operation[None, OwnSessions]           `call:"GET /session/sessions" may:"person" doc:"List where the signed-in person is signed in" is:"refuses=401|403|503" more:"Reads the session cookie of the sign-in. Oldest first."`
@@ -15,7 +15,7 @@ type OwnOperations struct {
 	ConfirmOwnPhone  Operation[PhoneConfirmation, OwnPhone] `call:"POST /session/phone/confirmation" may:"person" doc:"Confirm the telephone number with the code that came" is:"refuses=401|403|409|429|503" more:"In the browser that asked for the code; it works once, for five minutes. Only pages of the same origin may ask."`
 }
 
-// Session is who is signed in, for applications behind the same host.
+// Session describes the current session, for applications that are served from the same host.
 type Session struct {
 	User         SessionUser         `json:"user"`
 	Organization SessionOrganization `json:"organization"`
@@ -24,7 +24,7 @@ type Session struct {
 	Expires      time.Time           `json:"expires_at"`
 }
 
-// SessionUser is the person behind a session.
+// SessionUser is the user that a session belongs to.
 type SessionUser struct {
 	ID          string `json:"id" doc:"With break_glass of the root user, for whom the person acts, as userName."`
 	UserName    string `json:"userName"`
@@ -32,14 +32,14 @@ type SessionUser struct {
 	Email       string `json:"email" doc:"The primary address; empty where there is none."`
 }
 
-// SessionOrganization is the organization that the person is of.
+// SessionOrganization is the organization of the signed-in user.
 type SessionOrganization struct {
 	ID   string `json:"id"`
 	Slug string `json:"slug"`
 	Name string `json:"name"`
 }
 
-// OwnSession is one of the signed-in person's sessions.
+// OwnSession is one of the signed-in user's sessions.
 type OwnSession struct {
 	ID       string     `json:"id"`
 	Kind     string     `json:"kind" is:"enum=sso|local|break_glass" doc:"How the person signed in. break_glass acts for the organization's root user, on the settings of sign-in and nothing else."`
@@ -51,12 +51,12 @@ type OwnSession struct {
 	Address  string     `json:"address" doc:"From where it was opened."`
 }
 
-// OwnSessions is a list of them, oldest first.
+// OwnSessions lists the signed-in user's sessions, oldest first.
 type OwnSessions struct {
 	Sessions []OwnSession `json:"sessions"`
 }
 
-// EndedSessions says how many sessions were ended.
+// EndedSessions is the result of ending several sessions.
 type EndedSessions struct {
 	Ended int `json:"ended" doc:"How many there were."`
 }

@@ -7,11 +7,11 @@ import (
 	"slices"
 )
 
-// Patch is the members of a T that a request names. The others stay as they are, also those of objects within it; lists are
-// replaced as a whole.
+// Patch is a partial update of a T. It holds only the fields that a request sets. Other fields are left unchanged,
+// including those of nested objects. Lists are replaced as a whole.
 type Patch[T any] struct{ fields map[string]any }
 
-// NewPatch returns a patch of the members that a value of any type has as JSON.
+// NewPatch returns a patch that sets the fields in the JSON encoding of fields, which may be of any type.
 func NewPatch[T any](fields any) (p Patch[T], err error) {
 	data, err := json.Marshal(fields)
 	if err != nil {
@@ -21,7 +21,7 @@ func NewPatch[T any](fields any) (p Patch[T], err error) {
 	return p, err
 }
 
-// UnmarshalJSON implements json.Unmarshaler. It refuses what does not fit into a T.
+// UnmarshalJSON implements json.Unmarshaler. It rejects JSON that cannot be decoded into a T.
 func (p *Patch[T]) UnmarshalJSON(data []byte) (err error) {
 	if err := json.Unmarshal(data, new(T)); err != nil {
 		return err
@@ -30,7 +30,7 @@ func (p *Patch[T]) UnmarshalJSON(data []byte) (err error) {
 	return err
 }
 
-// Apply returns present with the members that the patch names. It shares no memory with present.
+// Apply returns a copy of current with the patch applied. The result shares no memory with current.
 func (p Patch[T]) Apply(current T) (next T, err error) {
 	data, err := json.Marshal(current)
 	if err != nil {
@@ -46,10 +46,10 @@ func (p Patch[T]) Apply(current T) (next T, err error) {
 	return next, json.Unmarshal(data, &next)
 }
 
-// FieldNames lists the members that the patch names.
+// FieldNames returns the sorted JSON names of the top-level fields that the patch sets.
 func (p Patch[T]) FieldNames() []string { return slices.Sorted(maps.Keys(p.fields)) }
 
-// ZeroValue returns a value of the type that the patch is of.
+// ZeroValue returns the zero value of T, so that callers can find out which type is being patched.
 func (Patch[T]) ZeroValue() any { return *new(T) }
 
 func decodeObject(data []byte) (fields map[string]any, err error) {
@@ -58,7 +58,7 @@ func decodeObject(data []byte) (fields map[string]any, err error) {
 	return fields, decoder.Decode(&fields)
 }
 
-// merge writes members over others.
+// merge recursively copies the fields of src into dst and returns dst.
 func merge(dst, src map[string]any) map[string]any {
 	for name, value := range src {
 		old, oldIsObject := dst[name].(map[string]any)

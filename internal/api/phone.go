@@ -2,7 +2,7 @@ package api
 
 import "time"
 
-// OwnPhone is the telephone number of the signed-in person.
+// OwnPhone is the phone number of the signed-in user.
 type OwnPhone struct {
 	_ struct{} `doc:"The telephone number of the signed-in person. Numbers are in the form of ITU-T E.164, such as +15550100199, or empty."`
 
@@ -14,18 +14,18 @@ type OwnPhone struct {
 	MustConfirm bool   `json:"must_confirm" doc:"Another one counts only once it is confirmed."`
 }
 
-// PhoneChoice is the number that a person wants.
+// PhoneChoice is a request to change the signed-in user's phone number.
 type PhoneChoice struct {
 	Number string `json:"number" is:"required length=64 text=phone" doc:"With its country code, as people write it: +1 (555) 010-0199 or 001 555 0100199."`
 }
 
-// PhoneCode says where a code was sent.
+// PhoneCode describes a confirmation code that was sent, without the code itself.
 type PhoneCode struct {
 	Number  string    `json:"number" doc:"To which the code was sent."`
 	Expires time.Time `json:"expires_at" doc:"When the code ends to work."`
 }
 
-// PhoneConfirmation is the code that came to the telephone.
+// PhoneConfirmation is a request to confirm a phone number with the code that was sent to it.
 type PhoneConfirmation struct {
 	Code string `json:"code" is:"required length=32 text=exact" doc:"Eight digits; spaces and hyphens do not matter."`
 }

@@ -1,6 +1,6 @@
 package api
 
-// Problem is the body of an error (RFC 9457).
+// Problem is the body of an error response (RFC 9457).
 type Problem struct {
 	_ struct{} `doc:"A problem detail (RFC 9457)."`
 
@@ -15,13 +15,13 @@ type Problem struct {
 	Preview *AccessPreview `json:"access_preview,omitempty" doc:"Where rules were refused because they would change something else than their preview said: what they would change now."`
 }
 
-// Fault is what is wrong with one member of a request.
+// Fault is a validation error in one field of a request.
 type Fault struct {
 	Field  string `json:"field,omitempty" doc:"The member of the body, or the query parameter, at fault."`
 	Detail string `json:"detail"`
 }
 
-// StalePreviewError is an error that has the preview that the caller should have looked at.
+// StalePreviewError is returned when a change no longer matches its preview. It carries the up-to-date preview.
 type StalePreviewError struct {
 	Err     error
 	Preview AccessPreview
@@ -30,5 +30,5 @@ type StalePreviewError struct {
 // Error implements error.
 func (e *StalePreviewError) Error() string { return e.Err.Error() }
 
-// Unwrap returns the refusal itself.
+// Unwrap returns the underlying error.
 func (e *StalePreviewError) Unwrap() error { return e.Err }

@@ -2,7 +2,7 @@ package api
 
 import "time"
 
-// Provider is what the region keeps of an identity provider.
+// Provider is the information that the region stores about an identity provider.
 type Provider struct {
 	_ struct{} `doc:"What the region keeps of an identity provider."`
 
@@ -14,14 +14,14 @@ type Provider struct {
 	Moves           []Move               `json:"moves" label:"-" is:"items=10" doc:"Where its endpoints went to another host, the newest first."`
 }
 
-// ProviderConnection is a connection to it.
+// ProviderConnection identifies a connection to an identity provider.
 type ProviderConnection struct {
 	Organization string `json:"organization"`
 	ID           string `json:"id"`
 	Enabled      bool   `json:"enabled"`
 }
 
-// Move is an endpoint that the discovery document named on another host than before.
+// Move records that the host of an endpoint in the discovery document changed.
 type Move struct {
 	_ struct{} `doc:"An endpoint that the discovery document named on another host than before."`
 
@@ -31,13 +31,13 @@ type Move struct {
 	At       time.Time `json:"at"`
 }
 
-// Providers is a page of them.
+// Providers is a page of identity providers.
 type Providers struct {
 	Providers []Provider `json:"providers"`
 	NextPage
 }
 
-// ProviderQuery asks for a page of the region's providers.
+// ProviderQuery selects a page of the region's identity providers.
 type ProviderQuery struct {
 	Issuer string `json:"issuer" is:"text=uri" doc:"Only this one, to the letter."`
 	Paging

@@ -2,7 +2,7 @@ package api
 
 import "time"
 
-// Quiet says whether a restored region sends anything.
+// Quiet is the status of quiet mode, in which a restored region holds back all outgoing messages.
 type Quiet struct {
 	_ struct{} `doc:"Whether the region is quiet: one that was restored sends no mails, webhooks and logouts until an operator says that it is the real one."`
 
@@ -12,7 +12,7 @@ type Quiet struct {
 	Webhooks int        `json:"webhooks" doc:"That wait for events, or will."`
 }
 
-// EndQuiet says what becomes of what waited.
+// EndQuiet holds the options for ending quiet mode.
 type EndQuiet struct {
 	_ struct{} `doc:"What becomes of what waited in a restored region."`
 

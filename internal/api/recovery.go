@@ -2,7 +2,7 @@ package api
 
 import "time"
 
-// RecoveryOperations are those that bring an organization back to an earlier hour.
+// RecoveryOperations are the operations that manage the region's backups and restore an organization from one.
 type RecoveryOperations struct {
 	ListBackups         Operation[None, Backups]       `call:"GET /backups" may:"operator backups:read" doc:"List the backups that the region keeps, newest first" is:"refuses=409" more:"Those in the place that backup.to names in the configuration of the nodes."`
 	CreateBackup        Operation[None, Download]      `call:"POST /backups" may:"operator backups:write" doc:"Take a backup into the region's backup location now" is:"refuses=409 media=application/jsonl" more:"It is read back like a scheduled one, and expires like one. The response has a line of progress every two seconds. The backup exists only if the last line names it."`
@@ -10,22 +10,22 @@ type RecoveryOperations struct {
 	RecoverOrganization Operation[Recovery, Recovered] `call:"POST /organizations/:id/recovery" may:"operator region:write" doc:"Bring an organization back to what a backup has of it" is:"refuses=409 waits" more:"What was deleted or changed by hand since comes back; other organizations notice nothing. A deleted organization first returns as it was when it was deleted. A large recovery ends after 10 seconds, with the number of steps that are left: send the request again until it is 0."`
 }
 
-// BackupLocationRetry is the Retry-After of a request that failed because of the backup location. Waiting rarely helps then, so the
-// command line does not.
+// BackupLocationRetry is the Retry-After delay for a request that failed because of the backup location. Retrying
+// rarely helps in this case, so the command line fails instead of waiting.
 const BackupLocationRetry = time.Minute
 
-// Backups are those in the region's place for them.
+// Backups lists the backups in the region's backup location.
 type Backups struct {
 	Backups []Backup `json:"backups"`
 }
 
-// Backup is a file that the region's schedule has made.
+// Backup is a file in the region's backup location.
 type Backup struct {
 	Name string    `json:"name"`
 	At   time.Time `json:"taken_at" label:"taken"`
 }
 
-// Recovery says what comes back.
+// Recovery selects what to restore, and from which backup.
 type Recovery struct {
 	Backup  string   `json:"backup" is:"length=200 text=name" flag:"from" usage:"name of the backup, or a time, such as 2030-01-31T12:00:00Z: the last backup before it; leave it out to only undo a deletion" doc:"Its name, or a time: the last backup before it. Leave it out to only undo the deletion of the organization."`
 	Parts   []string `json:"parts" is:"items=20 enum=settings|brand|schemas|people|teams|rules|roles|domains|sign-in|webhooks|credentials" flag:"only" usage:"only this part: settings, brand, schemas, people, teams, rules, roles, domains, sign-in, webhooks or credentials" doc:"Only these; none: all."`
@@ -35,7 +35,7 @@ type Recovery struct {
 	WithoutUndo bool `json:"without_undo" flag:"without-undo" usage:"take no backup first; the restore cannot be undone then" doc:"Whether no backup is taken first: for a request that continues another."`
 }
 
-// Recovered is what a recovery did, or would do.
+// Recovered is the result of a recovery or of its preview.
 type Recovered struct {
 	Backup Backup         `json:"backup"`
 	Done   int            `json:"done" doc:"Steps that were taken, or would be."`
@@ -50,7 +50,7 @@ type Recovered struct {
 	Doubts   []string `json:"doubts,omitempty" doc:"What may have changed since the backup, if a deleted organization has no copy."`
 }
 
-// RecoveryStep is one thing that comes back, or does not.
+// RecoveryStep is one item of a recovery, whether or not it is restored.
 type RecoveryStep struct {
 	Part    string `json:"part"`
 	ID      string `json:"id"`

@@ -1,6 +1,6 @@
 package api
 
-// RegionOperations are those about the region itself.
+// RegionOperations are the operations on the region itself.
 type RegionOperations struct {
 	GetSettings    Operation[None, Settings]            `call:"GET /settings" may:"operator region:read" doc:"Get the region's settings"`
 	PutSettings    Operation[Patch[Settings], Settings] `call:"PUT /settings" may:"operator region:write" doc:"Change the region's settings" is:"refuses=409|412" more:"What is not named stays as it is, with a version and without."`

@@ -2,7 +2,7 @@ package api
 
 import "time"
 
-// RequestOperations are those about requests for a connection.
+// RequestOperations are the operations on connection requests.
 type RequestOperations struct {
 	GetConnectionSetup        Operation[None, ConnectionSetup]                           `call:"GET /organizations/:id/connection-setup" may:"break-glass sign-in:read" doc:"Tell which addresses the next new connection will have" more:"To register them at the provider before the connection is asked for: createConnectionRequest."`
 	CreateConnectionRequest   Operation[Patch[NewConnectionRequest], ConnectionRequest]  `call:"POST /organizations/:id/connection-requests" may:"break-glass sign-in:set-up" doc:"Ask for a connection to an identity provider" is:"made asks-others refuses=403|409|429" more:"A draft: nothing changes before it was submitted, approved by the operator and activated. The provider's discovery document is fetched at once; what it says is in the answer, with the addresses to register there."`
@@ -21,7 +21,7 @@ type RequestOperations struct {
 	ReviewConnectionRequests  Operation[ConnectionRequestQuery, ConnectionRequests]      `call:"GET /connection-requests" may:"operator sign-in:read" doc:"List the connection requests of all organizations"`
 }
 
-// RequestFields is what an owner chooses about a connection.
+// RequestFields holds the editable fields of a connection request.
 type RequestFields struct {
 	Registration
 	ClientSecret Secret      `json:"client_secret" is:"length=2048 writeonly text=credential" flag:"client-secret-file" usage:"file with our client secret there, - for standard input; without it the one that is there is kept" doc:"Required for a new connection and when issuer or client_id change; else the old one is kept."`
@@ -34,7 +34,7 @@ type RequestFields struct {
 	DirectorySync bool `json:"directory_sync" flag:"directory-sync" usage:"ask for SCIM too" doc:"Ask for SCIM too: it is approved with the request, and an owner can activate it once the connection is active."`
 }
 
-// NewConnectionRequest makes a draft.
+// NewConnectionRequest creates a connection request in the draft state.
 type NewConnectionRequest struct {
 	_ struct{} `doc:"What is not given, or is as in force, stays as it is, whatever it is by the time the request is put in force."`
 
@@ -42,7 +42,7 @@ type NewConnectionRequest struct {
 	Connection string `json:"connection" is:"length=128 text=word" doc:"The connection that it changes; a new one when not given. issuer and client_id are required for a new one."`
 }
 
-// ConnectionRequestEdit replaces what a request asks for.
+// ConnectionRequestEdit updates the fields of a connection request.
 type ConnectionRequestEdit struct {
 	_ struct{} `doc:"What is not given, or is as in force, stays as it is, whatever it is by the time the request is put in force. The request is a draft again."`
 
@@ -50,7 +50,7 @@ type ConnectionRequestEdit struct {
 	Version uint64 `json:"version" is:"max=9007199254740992" doc:"Names what was read: another version than the present one is refused (412). Without one, or with 0, whatever is there counts."`
 }
 
-// ConnectionRequest is everything but the secret, with what it would change.
+// ConnectionRequest is a connection request and the changes that it would make. It does not include the client secret.
 type ConnectionRequest struct {
 	ID           string                 `json:"id"`
 	Organization ConnectionRequestOwner `json:"organization" label:"organization"`
@@ -75,21 +75,21 @@ type ConnectionRequest struct {
 	Refused   bool       `json:"client_refused,omitempty" label:"-" doc:"After it was put in force: the provider does not know the client, or refuses its secret."`
 }
 
-// ConnectionRequestOwner is the organization that asks.
+// ConnectionRequestOwner is the organization that made a request.
 type ConnectionRequestOwner struct {
 	Slug string `json:"slug"`
 	Name string `json:"name" label:"-"`
 	ID   string `json:"id" label:"-"`
 }
 
-// ConnectionRequestDomain is a domain that the connection would be for.
+// ConnectionRequestDomain is a domain that the requested connection would serve.
 type ConnectionRequestDomain struct {
 	Name    string `json:"name"`
 	State   string `json:"state" is:"enum=pending|verified|lost|accepted|unclaimed" doc:"pending: claimed and not proved. verified: proved. lost: it was proved, and the record has gone for good. accepted: the operator gave it; nobody proved it. unclaimed: a request names it, and its claim was given up."`
 	Belongs bool   `json:"belongs" label:"leads people here" doc:"It leads people to the organization now."`
 }
 
-// Change is one field that would change.
+// Change is a field that a connection request would change.
 type Change struct {
 	_ struct{} `doc:"One field that would change; null is nothing. Of a client secret it says that it would."`
 
@@ -98,31 +98,31 @@ type Change struct {
 	To    any    `json:"to" is:"required"`
 }
 
-// ConnectionRequests is a list of them, or a page.
+// ConnectionRequests is a list or a page of connection requests.
 type ConnectionRequests struct {
 	Requests []ConnectionRequest `json:"connection_requests"`
 	NextPage
 }
 
-// ConnectionRequestStep goes with a step.
+// ConnectionRequestStep is the input of the operations that change the state of a connection request.
 type ConnectionRequestStep struct {
 	Version uint64 `json:"version" is:"max=9007199254740992" flag:"version" usage:"the version that was reviewed (required)" doc:"Names what was read: another version than the present one is refused (412). Without one, or with 0, whatever is there counts."`
 	Note    string `json:"note" is:"length=2000 text=prose" flag:"note" usage:"words to the owner; required to return a request" doc:"The reviewer's words; required to return a request."`
 }
 
-// ConnectionRequestApproval goes with an approval.
+// ConnectionRequestApproval is the input for approving a connection request.
 type ConnectionRequestApproval struct {
 	ConnectionRequestStep
 	TrustSharedCallback bool `json:"trust_shared_callback" flag:"trust-shared-callback" usage:"trust a provider that uses the shared redirect address and does not say who it is in its answers (RFC 9207)" doc:"The operator trusts a provider that uses the shared redirect address and does not say who it is in its answers (RFC 9207); without it such a connection is refused (409). The audit log says that it was given."`
 }
 
-// ConnectionRequestQuery asks for a page of the connection requests of all organizations.
+// ConnectionRequestQuery selects a page of the connection requests of all organizations.
 type ConnectionRequestQuery struct {
 	State string `json:"state" is:"enum=draft|submitted|changes_requested|approved|active|disabled" flag:"state" usage:"of all organizations': draft, submitted, changes_requested, approved, active or disabled" doc:"Only requests in this state."`
 	Paging
 }
 
-// Review is something that waits for the operator.
+// Review is a request that is waiting for the operator's review.
 type Review struct {
 	_ struct{} `doc:"A request that waits for the operator: for a connection, or for SCIM alone."`
 
@@ -135,13 +135,13 @@ type Review struct {
 	Since         *time.Time             `json:"since" doc:"Since when it waits."`
 }
 
-// Reviews is a page of them.
+// Reviews is a page of pending reviews.
 type Reviews struct {
 	Reviews []Review `json:"reviews"`
 	NextPage
 }
 
-// ProvisioningReview goes with what the operator decides about a request for SCIM.
+// ProvisioningReview is the input for approving or returning a request for SCIM.
 type ProvisioningReview struct {
 	Note string `json:"note" is:"length=2000 text=prose" flag:"note" usage:"words to the owner; required to return a request" doc:"Words to the owner, who gets them by mail; required to return a request."`
 }

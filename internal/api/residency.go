@@ -2,7 +2,7 @@ package api
 
 import "time"
 
-// ResidencyOperations tell where a region's data is, and under which keys.
+// ResidencyOperations are the operations that report where a region's data is stored and which keys encrypt it.
 type ResidencyOperations struct {
 	GetResidency  Operation[None, Residency] `call:"GET /residency" may:"operator region:read" doc:"Get where the region's data is, whom its nodes call, and who administers it"`
 	SaveResidency Operation[None, Download]  `call:"GET /residency.txt" may:"operator region:read" doc:"Get the residency report, signed" is:"media=text/plain"`
@@ -13,7 +13,7 @@ type ResidencyOperations struct {
 // ResidencyTitle is the first line of a signed report.
 const ResidencyTitle = "Data residency report"
 
-// Residency is what an auditor wants to know of a cluster.
+// Residency is a cluster's data residency report for auditors.
 type Residency struct {
 	At             time.Time     `json:"created_at"`
 	Region         string        `json:"region"`
@@ -27,7 +27,7 @@ type Residency struct {
 	Transfers      []Transfer    `json:"transfers" doc:"Backups and archives that were downloaded, and organizations that moved, as far back as the audit log reaches."`
 }
 
-// NodeReport is what a node says of itself.
+// NodeReport is one node's part of the residency report.
 type NodeReport struct {
 	Node    string `json:"node"`
 	Address string `json:"address"`
@@ -49,14 +49,14 @@ type NodeReport struct {
 	BackupWarnings []string `json:"backup_warnings,omitempty" doc:"The codes of its warnings about scheduled backups, as in the last backup."`
 }
 
-// Allowed is a kind of destination, and where the configuration lets a node call for it.
+// Allowed lists the destinations of one kind that the configuration allows a node to contact.
 type Allowed struct {
 	Kind string `json:"kind"`
 	Gets string `json:"gets" doc:"What is sent there."`
 	To   string `json:"to" doc:"Empty: nobody is called."`
 }
 
-// Called is a destination that a node has dialled.
+// Called is a destination that a node has connected to.
 type Called struct {
 	Kind    string    `json:"kind"`
 	Host    string    `json:"host"`
@@ -66,7 +66,7 @@ type Called struct {
 	Last    time.Time `json:"last_at"`
 }
 
-// RegionAdmin is a key that acts for the operator.
+// RegionAdmin is an API key that acts as the operator.
 type RegionAdmin struct {
 	ID            string     `json:"id"`
 	Name          string     `json:"name"`
@@ -76,7 +76,7 @@ type RegionAdmin struct {
 	LastIP        string     `json:"last_ip"`
 }
 
-// Transfer is a time when data was carried out of the cluster, or into it.
+// Transfer records that data was transferred out of or into the cluster.
 type Transfer struct {
 	At      time.Time `json:"at"`
 	Actor   string    `json:"actor"`
@@ -85,20 +85,20 @@ type Transfer struct {
 	Cluster string    `json:"cluster" doc:"The other one, with its region."`
 }
 
-// Keyring says what still needs each key.
+// Keyring reports which data still depends on each encryption key.
 type Keyring struct {
 	Keys    []SealingKey   `json:"keys"`
 	Unknown []string       `json:"unknown" doc:"Nodes and backups of which it is not known which keys they need."`
 	Errors  []KeyringError `json:"errors,omitempty" doc:"Nodes that did not load the key ring that their file or command has now."`
 }
 
-// KeyringError is the reason why a node keeps its previous key ring.
+// KeyringError explains why a node is still using its previous key ring.
 type KeyringError struct {
 	Node  string `json:"node"`
 	Error string `json:"error"`
 }
 
-// SealingKey is a key of the key ring.
+// SealingKey is an encryption key in the key ring.
 type SealingKey struct {
 	ID      string   `json:"id"`
 	Loaded  []string `json:"loaded_on" doc:"The nodes that have it in their key ring."`

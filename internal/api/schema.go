@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// SchemaOperations are those about extension schemas.
+// SchemaOperations are the operations on SCIM extension schemas.
 type SchemaOperations struct {
 	PutSchema    Operation[ExtensionSchema, PutSchema] `call:"PUT /organizations/:id/schemas/:urn" may:"owner directory-sync:write" doc:"Make or widen an extension schema" is:"large refuses=409" more:"Answers 201 for a new schema. Of one that is there, attributes may be added; descriptions, canonical values, reference types and the moment of return may change."`
 	ListSchemas  Operation[None, ExtensionSchemas]     `call:"GET /organizations/:id/schemas" may:"owner directory-sync:read" doc:"List an organization's extension schemas"`
@@ -14,7 +14,7 @@ type SchemaOperations struct {
 	DeleteSchema Operation[None, None]                 `call:"DELETE /organizations/:id/schemas/:urn" may:"owner directory-sync:write" doc:"Delete an extension schema that nobody holds values of" is:"refuses=409"`
 }
 
-// ExtensionSchema is a schema in the form of RFC 7643 §7, with what belongs to the API beside its members.
+// ExtensionSchema is a schema as defined in RFC 7643 §7, with additional fields that are specific to this API.
 type ExtensionSchema struct {
 	_ struct{} `is:"open" doc:"A schema in the form of RFC 7643 §7, and the resource that it extends. No attribute may be required or unique."`
 
@@ -24,16 +24,16 @@ type ExtensionSchema struct {
 	Description string           `json:"description,omitempty"`
 	Attributes  []map[string]any `json:"attributes" is:"required items=100"`
 
-	Document json.RawMessage `json:"-"` // all of it, as it was read
+	Document json.RawMessage `json:"-"` // the complete JSON document, as it was received
 }
 
-// SchemaMeta is what the API adds to a schema, in the way of RFC 7643 §3.1.
+// SchemaMeta is the metadata that the API adds to a schema, modeled on RFC 7643 §3.1.
 type SchemaMeta struct {
 	Created  time.Time `json:"created"`
 	Modified time.Time `json:"lastModified"`
 }
 
-// UnmarshalJSON implements json.Unmarshaler. It keeps what the type has no field for.
+// UnmarshalJSON implements json.Unmarshaler. It stores the whole input in Document, which preserves unknown fields.
 func (s *ExtensionSchema) UnmarshalJSON(data []byte) error {
 	type plain ExtensionSchema
 	if err := json.Unmarshal(data, (*plain)(s)); err != nil {
@@ -43,19 +43,19 @@ func (s *ExtensionSchema) UnmarshalJSON(data []byte) error {
 	return nil
 }
 
-// MarshalJSON implements json.Marshaler: the document is the schema.
+// MarshalJSON implements json.Marshaler. It returns Document and ignores the other fields.
 func (s ExtensionSchema) MarshalJSON() ([]byte, error) { return s.Document, nil }
 
-// PutSchema is a schema that was put just now.
+// PutSchema is the result of creating or updating a schema.
 type PutSchema struct {
 	ExtensionSchema
 	Created bool `json:"-"`
 }
 
-// IsNew reports whether there was none before.
+// IsNew reports whether the schema was created rather than updated.
 func (p PutSchema) IsNew() bool { return p.Created }
 
-// ExtensionSchemas is a list of them.
+// ExtensionSchemas is a list of extension schemas.
 type ExtensionSchemas struct {
 	Schemas []ExtensionSchema `json:"schemas"`
 }

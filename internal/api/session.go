@@ -2,7 +2,7 @@ package api
 
 import "time"
 
-// SessionOperations are those about who signed in, and who is signed in.
+// SessionOperations are the operations on sessions and the sign-in log.
 type SessionOperations struct {
 	ListSignIns     Operation[SignInQuery, SignInLog]       `call:"GET /organizations/:id/sign-ins" may:"owner logs:read" doc:"List who signed in and who was refused, newest first" is:"refuses=404" more:"Refusals are written down some seconds later. Kept for a year are 5,000 sign-ins, one more for each person and group, and 5,000 refusals; those about a user go when the user is erased."`
 	SaveSignIns     Operation[SignInQuery, Download]        `call:"GET /organizations/:id/sign-ins.csv" may:"owner logs:read" doc:"Get the log of sign-ins as a file for spreadsheets" is:"media=text/csv"`
@@ -13,7 +13,7 @@ type SessionOperations struct {
 	EndUserSessions Operation[None, None]                   `call:"DELETE /organizations/:id/users/:user/sessions" may:"owner sessions:write" doc:"End all sessions of a user"`
 }
 
-// PersonSession is somebody's signed-in browser.
+// PersonSession is a user's browser session.
 type PersonSession struct {
 	_ struct{} `doc:"Somebody's signed-in browser."`
 
@@ -31,13 +31,13 @@ type PersonSession struct {
 	Expires    time.Time  `json:"expires_at" doc:"When it ends, if it is not used before."`
 }
 
-// PersonSessions is a page of them.
+// PersonSessions is a page of sessions.
 type PersonSessions struct {
 	Sessions []PersonSession `json:"sessions"`
 	NextPage
 }
 
-// SessionQuery asks for a page of an organization's sessions.
+// SessionQuery selects a page of an organization's sessions.
 type SessionQuery struct {
 	User string `json:"user" is:"text=word" doc:"Only the sessions of this user, by id."`
 	Paging

@@ -1,6 +1,6 @@
 package api
 
-// Settings is what the operator decided for the region.
+// Settings holds the region-wide settings, which the operator controls.
 type Settings struct {
 	_ struct{} `is:"partial" doc:"What a put does not name stays as it is."`
 
@@ -15,7 +15,7 @@ type Settings struct {
 	Version           uint64   `json:"version" is:"max=9007199254740992" doc:"Names what was read. A put with another version than the present one is refused (412); without one, or with 0, it changes whatever is there."`
 }
 
-// Plan is what the organizations of a plan may use.
+// Plan defines the features that an organization may use.
 type Plan struct {
 	Name   string `json:"name" is:"required length=64 text=name"`
 	SignIn bool   `json:"sign_in" is:"required" doc:"Its organizations may sign in through OpenID Connect."`

@@ -2,7 +2,8 @@ package api
 
 import "time"
 
-// NewSetupLink makes a link for somebody without an account, who connects the organization's identity provider.
+// NewSetupLink is a request to create a setup link, with which an administrator who has no account can connect the
+// organization's identity provider.
 type NewSetupLink struct {
 	Steps     []string   `json:"steps" is:"required items=3 enum=sign-in|domains|directory-sync" flag:"step" usage:"what to set up: sign-in, domains or directory-sync" doc:"What whoever has the link may set up."`
 	Name      string     `json:"name" is:"length=200 text=name" flag:"name" usage:"whom it is for" doc:"Whom it is for, for lists."`
@@ -10,7 +11,7 @@ type NewSetupLink struct {
 	Expires   *time.Time `json:"expires_at" flag:"expires-in" usage:"life of the link, such as 7d (14d when not given)" doc:"When the link ends; 14 days from now when not given."`
 }
 
-// SetupLink is everything but the link itself.
+// SetupLink describes a setup link, without its secret URL.
 type SetupLink struct {
 	ID        string     `json:"id"`
 	Name      string     `json:"name" is:"length=200" label:"for"`
@@ -24,13 +25,13 @@ type SetupLink struct {
 	LastUsed  *time.Time `json:"last_used_at" none:"never" doc:"Up to a minute late; null: never."`
 }
 
-// CreatedSetupLink is the one answer that has the link.
+// CreatedSetupLink is a new setup link with its URL. No other response includes the URL.
 type CreatedSetupLink struct {
 	SetupLink
 	URL Secret `json:"url" doc:"The link. It is shown here and never again."`
 }
 
-// SetupLinks is a list of them.
+// SetupLinks is a list of setup links.
 type SetupLinks struct {
 	Links []SetupLink `json:"setup_links"`
 }

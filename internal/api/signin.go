@@ -2,7 +2,7 @@ package api
 
 import "time"
 
-// SignInRow says that somebody signed in, or was refused.
+// SignInRow is an entry in the sign-in log.
 type SignInRow struct {
 	_ struct{} `doc:"Somebody signed in, or was refused."`
 
@@ -25,14 +25,14 @@ type SignInRow struct {
 	Measures   string    `json:"measures,omitempty" doc:"What was odd about what the provider sent, in numbers: such as status=429 bytes=0, or iat_from_now=183, by how many seconds its clock is ahead."`
 }
 
-// SignInLog is a page of the log, newest first.
+// SignInLog is a page of the sign-in log, newest first.
 type SignInLog struct {
 	Rows   []SignInRow `json:"sign_ins"`
 	Oldest *time.Time  `json:"oldest_at" doc:"How far back the log reaches: when the first sign-in was that it still has."`
 	NextPage
 }
 
-// SignInQuery asks for a page of the log of sign-ins.
+// SignInQuery selects a page of the sign-in log.
 type SignInQuery struct {
 	Outcome   string `json:"outcome" is:"enum=signed_in|refused" flag:"outcome" usage:"only signed_in or refused" doc:"Only rows with this outcome."`
 	User      string `json:"user" is:"text=name" flag:"user" usage:"only about this user: id, or part of a name or address" doc:"Only rows about this user: an id, a user name, or an address of the root user or of break-glass; where none is the same, part of a name or address."`

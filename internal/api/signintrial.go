@@ -2,7 +2,7 @@ package api
 
 import "time"
 
-// SignInTrial is a change of who can sign in, to be looked at first. One member is given.
+// SignInTrial is a request to preview a change that affects who can sign in. Exactly one field must be set.
 type SignInTrial struct {
 	_ struct{} `is:"partial" doc:"One of the changes."`
 
@@ -13,7 +13,7 @@ type SignInTrial struct {
 	Domain     string `json:"delete_domain" is:"length=253 text=domain" flag:"delete-domain" usage:"a domain that the organization would give up" doc:"A proved domain, which the organization would give up."`
 }
 
-// SignInPreview is what the change would do to people.
+// SignInPreview describes how a change to sign-in would affect users.
 type SignInPreview struct {
 	LockedOut  int            `json:"locked_out" label:"locked out" doc:"How many could sign in and could not any more."`
 	Sessions   int            `json:"sessions_ended" label:"sessions ended" doc:"How many sessions would end at once."`
@@ -21,7 +21,7 @@ type SignInPreview struct {
 	People     []LockedPerson `json:"people" label:"person" doc:"The first 100 of those people."`
 }
 
-// LockedPerson is somebody who could not sign in any more, or would be signed out.
+// LockedPerson is a user who would be locked out or signed out.
 type LockedPerson struct {
 	ID       string `json:"id" label:"-"`
 	UserName string `json:"user_name"`

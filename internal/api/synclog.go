@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// SyncLogOperations are those about the sync log.
+// SyncLogOperations are the operations on the sync log, and dry runs of SCIM requests.
 type SyncLogOperations struct {
 	ListSyncLog   Operation[SyncQuery, SyncLog]       `call:"GET /organizations/:id/sync-log" may:"owner logs:read" doc:"List what an organization's IdP did, newest first" more:"Every write and every failure of 30 days; successful reads are not listed. Of changes there is room for 10,000, and one more for each person and group; of failures for 5,000, of what changed nothing for 2,000. Where more came, the oldest of the day with the most go first."`
 	SaveSyncLog   Operation[SyncQuery, Download]      `call:"GET /organizations/:id/sync-log.csv" may:"owner logs:read" doc:"Get the sync log as a file for spreadsheets" is:"media=text/csv"`
@@ -14,7 +14,8 @@ type SyncLogOperations struct {
 	DryRunScim    Operation[ScimTrial, ScimRehearsal] `call:"POST /organizations/:id/scim/dry-run" may:"owner directory-sync:read" doc:"Tell what a SCIM request would do now" is:"large" more:"Nothing is written. What would be refused is an answer too: status and body are those that the IdP would get."`
 }
 
-// SyncRow is a write or a failure of the identity provider's connection, or a use of an owner's tool.
+// SyncRow is an entry in the sync log. It records a write or failed request by the identity provider, or an
+// administrative action such as converting users.
 type SyncRow struct {
 	_ struct{} `doc:"A write or a failure of the IdP's connection, or a use of an owner's tool."`
 
@@ -39,7 +40,7 @@ type SyncRow struct {
 	Document   json.RawMessage `json:"document,omitempty" sheet:"-" doc:"The resource as it was stored, or the redacted body of what failed; only where one row is asked for."`
 }
 
-// SyncCounts counts the rows.
+// SyncCounts holds summary statistics for the sync log.
 type SyncCounts struct {
 	Rows        int        `json:"rows"`
 	Failures    uint64     `json:"failures" doc:"Since the beginning."`
@@ -48,14 +49,14 @@ type SyncCounts struct {
 	Missing     *time.Time `json:"missing_until" doc:"Up to then more came than there is room for, and some rows are missing; null: none is."`
 }
 
-// SyncLog is a page of the log, newest first.
+// SyncLog is a page of the sync log, newest first.
 type SyncLog struct {
 	Rows   []SyncRow  `json:"sync_log"`
 	Counts SyncCounts `json:"counts"`
 	NextPage
 }
 
-// ScimTrial is a SCIM request to try.
+// ScimTrial is a SCIM request to execute as a dry run.
 type ScimTrial struct {
 	Method  string          `json:"method" is:"required enum=GET|POST|PUT|PATCH|DELETE"`
 	Path    string          `json:"path" is:"required length=16384 text=exact" doc:"Below the base URL, with a query where there is one: /Users?filter=…, /Groups/{id}, /Bulk."`
@@ -63,7 +64,7 @@ type ScimTrial struct {
 	Body    json.RawMessage `json:"body,omitempty" doc:"The body of the request, as JSON."`
 }
 
-// ScimRehearsal is what a request would do now.
+// ScimRehearsal is the result of a SCIM dry run.
 type ScimRehearsal struct {
 	_ struct{} `doc:"What a request would do now. Ids and versions of what it would make are examples."`
 
@@ -73,7 +74,7 @@ type ScimRehearsal struct {
 	Effects []ScimEffect    `json:"effects" label:"-"`
 }
 
-// ScimEffect is what it would do to one user or group.
+// ScimEffect describes how a SCIM request would affect one user or group.
 type ScimEffect struct {
 	Method     string   `json:"method"`
 	Resource   string   `json:"resource"`
@@ -86,7 +87,7 @@ type ScimEffect struct {
 	Operations string   `json:"operations,omitempty"`
 }
 
-// SyncQuery asks for a page of the sync log.
+// SyncQuery selects a page of the sync log.
 type SyncQuery struct {
 	User    string `json:"user" is:"text=name" flag:"user" usage:"only about this user: id, or part of a name or address" doc:"Only rows about this user: an id or a user name; where none is the same, part of a name or address."`
 	Group   string `json:"group" is:"text=name" flag:"group" usage:"only about this group: id, or part of its name" doc:"Only rows about this group: an id or a display name; where none is the same, part of it."`

@@ -2,7 +2,7 @@ package api
 
 import "time"
 
-// TeamOperations are those about teams.
+// TeamOperations are the operations on teams and their members.
 type TeamOperations struct {
 	ListTeams        Operation[TeamQuery, Teams]        `call:"GET /organizations/:id/teams" may:"administrator teams:read" doc:"List an organization's teams, by name"`
 	CreateTeam       Operation[TeamFields, Team]        `call:"POST /organizations/:id/teams" may:"administrator teams:write" doc:"Make a team by hand" is:"made refuses=409"`
@@ -14,12 +14,12 @@ type TeamOperations struct {
 	RemoveTeamMember Operation[None, None]              `call:"DELETE /organizations/:id/teams/:team/members/:user" may:"person teams:write" doc:"Take back what a user was given in a team by hand" is:"refuses=409" more:"Answers 409 where a group of the identity provider's still puts the user there."`
 }
 
-// TeamFields is what is chosen about a team.
+// TeamFields holds the editable fields of a team.
 type TeamFields struct {
 	Name string `json:"name" is:"required length=200 text=name" flag:"name" usage:"what to call it"`
 }
 
-// Team is a set of people as applications see it.
+// Team is a set of users that is visible to applications.
 type Team struct {
 	ID string `json:"id"`
 	TeamFields
@@ -30,14 +30,14 @@ type Team struct {
 	Twin        bool       `json:"same_name,omitempty" label:"same name" doc:"Another team has the same name."`
 }
 
-// Teams is a page of them.
+// Teams is a page of teams.
 type Teams struct {
 	Teams []Team `json:"teams"`
 	Total int    `json:"total" doc:"How many there are on all pages."`
 	NextPage
 }
 
-// TeamQuery asks for a page of an organization's teams, by name.
+// TeamQuery selects a page of an organization's teams, sorted by name.
 type TeamQuery struct {
 	Prefix      string  `json:"prefix" is:"text=name" flag:"prefix" usage:"how the name begins" doc:"Only teams whose name begins so, in any letter case."`
 	Search      string  `json:"search" is:"length=200 text=name" flag:"search" usage:"part of the name" doc:"Only teams with this in their name, in any letter case, with or without accents."`
@@ -46,7 +46,7 @@ type TeamQuery struct {
 	Paging
 }
 
-// TeamMember is somebody in a team.
+// TeamMember is a user who belongs to a team.
 type TeamMember struct {
 	ID          string   `json:"id"`
 	UserName    string   `json:"user_name"`
@@ -55,20 +55,20 @@ type TeamMember struct {
 	Why         []Reason `json:"why"`
 }
 
-// TeamMembers is a page of them.
+// TeamMembers is a page of team members.
 type TeamMembers struct {
 	Members []TeamMember `json:"members"`
 	NextPage
 }
 
-// Given is a role that somebody is given by hand, in a team or in the organization.
+// Given is a request to manually assign a role in a team.
 type Given struct {
 	Role     string     `json:"role" is:"length=63 text=slug" flag:"role" usage:"member or administrator" doc:"In a team member or administrator; member when not given."`
 	Override bool       `json:"override" flag:"override" usage:"replace the role that groups give, up or down, for as long as the person is in the team" doc:"Replace the role in the team that other sources give, up or down. It ends with the last of them."`
 	Expires  *time.Time `json:"expires_at,omitempty" flag:"expires" usage:"when it ends, such as 30d" doc:"When it ends; not given: never."`
 }
 
-// RoleGiven says for how long somebody has a role in the organization.
+// RoleGiven is a request to manually assign a role in the organization.
 type RoleGiven struct {
 	Expires *time.Time `json:"expires_at,omitempty" flag:"expires" usage:"when it ends, such as 30d" doc:"When it ends; not given: never."`
 }

@@ -2,20 +2,20 @@ package api
 
 import "time"
 
-// TokenOperations are those about SCIM tokens.
+// TokenOperations are the operations on SCIM tokens.
 type TokenOperations struct {
 	CreateScimToken Operation[NewScimToken, CreatedScimToken] `call:"POST /organizations/:id/scim-tokens" may:"owner directory-sync:set-up" doc:"Make a SCIM bearer token" is:"made refuses=403"`
 	ListScimTokens  Operation[None, ScimTokens]               `call:"GET /organizations/:id/scim-tokens" may:"owner directory-sync:read" doc:"List an organization's SCIM tokens"`
 	RevokeScimToken Operation[None, None]                     `call:"DELETE /organizations/:id/scim-tokens/:token" may:"owner directory-sync:write" doc:"Revoke a SCIM token at once"`
 }
 
-// NewScimToken makes a bearer token.
+// NewScimToken is a request to create a SCIM bearer token.
 type NewScimToken struct {
 	Name    string     `json:"name" is:"required length=200 text=name" flag:"name" usage:"what to call the token in lists"`
 	Expires *time.Time `json:"expires_at" flag:"expires-in" usage:"life of the token, such as 365d (no end when not given)" doc:"When the token ends; null: never."`
 }
 
-// ScimToken is everything but the token itself.
+// ScimToken describes a SCIM token, without its secret value.
 type ScimToken struct {
 	ID       string     `json:"id"`
 	Kind     string     `json:"kind" is:"enum=bearer|access|refresh"`
@@ -28,7 +28,7 @@ type ScimToken struct {
 	LastIP   string     `json:"last_ip,omitempty" doc:"From where it was used last."`
 }
 
-// CreatedScimToken is the one answer that has the token.
+// CreatedScimToken is a new SCIM token with its secret value. No other response includes the secret.
 type CreatedScimToken struct {
 	ScimToken
 	Token    Secret   `json:"token" doc:"The bearer token. It is shown here and never again."`
@@ -36,7 +36,7 @@ type CreatedScimToken struct {
 	Voided   []string `json:"voided,omitempty" label:"voided" doc:"The ids of the tokens that stopped working, where scim_token_mode is single."`
 }
 
-// ScimTokens is a list of them.
+// ScimTokens is a list of SCIM tokens.
 type ScimTokens struct {
 	Tokens []ScimToken `json:"scim_tokens"`
 }

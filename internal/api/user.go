@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// UserOperations are those about users.
+// UserOperations are the operations on users and their credentials.
 type UserOperations struct {
 	InviteUser        Operation[NewUser, User]                        `call:"POST /organizations/:id/users" may:"administrator people:write" doc:"Make a user by hand" is:"made refuses=409" more:"The address becomes the user name. The organization's IdP does not see the user; if it makes one with the same name or address before the person has come, that one takes the place and gets what was given here."`
 	SendInvitation    Operation[InvitationAgain, UserWithGroups]      `call:"POST /organizations/:id/users/:user/invitation" may:"administrator people:write" doc:"Send an invitation again" is:"refuses=409"`
@@ -23,7 +23,7 @@ type UserOperations struct {
 	RestoreUser       Operation[None, UserWithGroups]                 `call:"POST /organizations/:id/deleted-users/:user/restore" may:"administrator people:write" doc:"Restore a deleted user" is:"refuses=409"`
 }
 
-// NewUser invites a user by hand.
+// NewUser is a request to invite a user.
 type NewUser struct {
 	Email       string        `json:"email" is:"required length=254 text=email"`
 	DisplayName string        `json:"display_name" is:"length=200 text=name" flag:"name" usage:"what to call the person"`
@@ -33,13 +33,13 @@ type NewUser struct {
 	Confirm     bool          `json:"confirm" flag:"confirm" usage:"invite somebody whom the identity provider deactivated or deleted; for owners" doc:"For owners: invite the person although the identity provider deactivated or deleted them lately."`
 }
 
-// InvitedTeam is a team that goes with an invitation.
+// InvitedTeam is a team to which an invited user is added.
 type InvitedTeam struct {
 	Team string `json:"team" is:"required length=200 text=name" doc:"A team's id or its name."`
 	Role string `json:"role" is:"enum=member|administrator" doc:"The role in the team; member when not given."`
 }
 
-// Invitation is in users who were invited and have not come yet.
+// Invitation is a user's pending invitation.
 type Invitation struct {
 	_ struct{} `doc:"Given for a user who was invited and has neither signed in nor set up how to."`
 
@@ -47,19 +47,19 @@ type Invitation struct {
 	Expires *time.Time `json:"expires_at" label:"invited until" doc:"When the user is removed; null: never."`
 }
 
-// InvitationAgain sends an invitation again.
+// InvitationAgain is a request to resend an invitation.
 type InvitationAgain struct {
 	Expires *time.Time `json:"expires_at,omitempty" flag:"expires" usage:"when the invitation ends, such as 14d; not given: as before" doc:"A new end; not given: the end stays as it is."`
 }
 
-// UserChange is what owners may change about a user.
+// UserChange holds the editable fields of a user.
 type UserChange struct {
 	Email       string `json:"email" is:"length=254 text=email" flag:"email" usage:"new e-mail address, by which the person signs in from then on" doc:"The address by which the person signs in. With another one the sessions end, what the old address signed in with is gone, and both addresses are mailed."`
 	DisplayName string `json:"display_name" is:"required length=200 text=name" flag:"name" usage:"what to call the person"`
 	Active      *bool  `json:"active,omitempty" flag:"active" usage:"true or false; for owners" doc:"For owners: whether the person has access. With false their sessions end. It cannot change together with the address."`
 }
 
-// User is a user of any source.
+// User is a user of an organization, however the user was created.
 type User struct {
 	ID          string    `json:"id"`
 	UserName    string    `json:"user_name"`
@@ -81,7 +81,7 @@ type User struct {
 	Invitation *Invitation                `json:"invitation,omitempty"`
 }
 
-// UserWithGroups is a user, maybe a deleted one, with the groups that it is a direct member of.
+// UserWithGroups is an existing or deleted user with their direct group memberships.
 type UserWithGroups struct {
 	User
 	Phone     string `json:"phone,omitempty" doc:"The telephone number that counts, as +15550100199."`
@@ -91,13 +91,13 @@ type UserWithGroups struct {
 	Deleted *Deletion   `json:"deleted,omitempty"`
 }
 
-// UserGroup names a group.
+// UserGroup identifies a group.
 type UserGroup struct {
 	ID          string `json:"id"`
 	DisplayName string `json:"display_name"`
 }
 
-// Deletion is in users that were deleted and may be restored.
+// Deletion describes the deletion of a user who can still be restored.
 type Deletion struct {
 	_ struct{} `doc:"Given for a user that was deleted and may be restored."`
 
@@ -106,36 +106,36 @@ type Deletion struct {
 	Actor   string     `json:"actor" label:"deleted by"`
 }
 
-// Users is a page of them.
+// Users is a page of users.
 type Users struct {
 	Users []User `json:"users"`
 	Total *int   `json:"total,omitempty" doc:"With order=name: how many users there are on all pages. Not given where more than 2,000 fit a search, a team or a role."`
 	NextPage
 }
 
-// DeletedUsers is a page of those that may be restored.
+// DeletedUsers is a page of the deleted users who can still be restored.
 type DeletedUsers struct {
 	Users []UserWithGroups `json:"deleted_users"`
 	NextPage
 }
 
-// UserConversion hands users over to the identity provider, or takes them from it.
+// UserConversion is a request to convert users between manual management and management by the identity provider.
 type UserConversion struct {
 	IDs []string `json:"ids" is:"required items=3000 length=128 text=word"`
 	To  string   `json:"to" is:"required enum=scim|invited"`
 }
 
-// UserConversionResult says how many there were.
+// UserConversionResult is the result of converting users.
 type UserConversionResult struct {
 	Converted int `json:"converted" doc:"How many users were of another source before."`
 }
 
-// UserRenaming calls every user by the primary address.
+// UserRenaming is a request to change every user name to the user's primary email address.
 type UserRenaming struct {
 	DryRun bool `json:"dry_run" is:"required" flag:"dry-run" usage:"tell what it would do, and what collides" doc:"Tell what it would do, and do nothing."`
 }
 
-// UserRenamingResult is the plan of new user names, or what was done.
+// UserRenamingResult lists the renames that were applied or, in a dry run, would be applied.
 type UserRenamingResult struct {
 	_ struct{} `doc:"The lists hold the first 1,000 rows, the counts all."`
 
@@ -146,21 +146,22 @@ type UserRenamingResult struct {
 	Collisions     []RenamingCollision `json:"collisions"`
 }
 
-// Renaming is a user who gets another name.
+// Renaming is the old and new user name of one user.
 type Renaming struct {
 	ID   string `json:"id"`
 	From string `json:"from"`
 	To   string `json:"to"`
 }
 
-// RenamingCollision is a user whose address somebody else has, or would get first.
+// RenamingCollision is a user who cannot be renamed, because another user has that email address as their user name or
+// would get it first.
 type RenamingCollision struct {
 	ID      string `json:"id"`
 	Address string `json:"address"`
 	With    string `json:"with" doc:"The user that keeps the address, or would get it first."`
 }
 
-// UserQuery asks for a page of an organization's users.
+// UserQuery selects a page of an organization's users.
 type UserQuery struct {
 	Source      string  `json:"source" is:"enum=scim|invited|root|jit" flag:"source" usage:"scim, invited, root or jit" doc:"Only users of this source."`
 	Active      *bool   `json:"active,omitempty" flag:"active" usage:"true or false" doc:"Only users that are active, or that are not."`
@@ -174,7 +175,7 @@ type UserQuery struct {
 	Paging
 }
 
-// UserDeletion says how a user is deleted.
+// UserDeletion holds the options for deleting a user.
 type UserDeletion struct {
 	Erase bool `json:"erase" flag:"erase" usage:"permanently, so that the user cannot be restored" doc:"Delete the user permanently. Administrators may not."`
 }

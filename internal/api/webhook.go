@@ -2,7 +2,7 @@ package api
 
 import "time"
 
-// WebhookOperations are those about webhooks.
+// WebhookOperations are the operations on webhooks.
 type WebhookOperations struct {
 	CreateWebhook         Operation[WebhookFields, CreatedWebhook] `call:"POST /webhooks" may:"owner events:write" doc:"Have the events of * sent to an address" is:"made" more:"Each event is sent at least once, in its order, signed as Standard Webhooks has it. It begins with what happens next."`
 	ListWebhooks          Operation[None, Webhooks]                `call:"GET /webhooks" may:"owner events:read" doc:"List the webhooks of *"`
@@ -15,7 +15,7 @@ type WebhookOperations struct {
 	TestWebhook           Operation[None, Delivery]                `call:"POST /webhooks/:webhook/test" may:"owner events:write" doc:"Send a webhook of * a test event" is:"asks-others"`
 }
 
-// WebhookFields is what is chosen about an address that events are sent to.
+// WebhookFields holds the editable fields of a webhook.
 type WebhookFields struct {
 	Name       string   `json:"name" is:"required length=200 text=name" flag:"name" usage:"what to call it"`
 	URL        string   `json:"url" is:"required length=2000 text=url" flag:"to" usage:"where events are sent, by POST"`
@@ -24,7 +24,7 @@ type WebhookFields struct {
 	Attributes []string `json:"attributes" is:"items=100 length=400 text=word" none:"none" flag:"attribute" usage:"attribute of people that it gets, such as department" doc:"Attributes of people that it gets, unless an organization withholds them."`
 }
 
-// Webhook is everything but the secret.
+// Webhook is a webhook and its delivery status, without its signing secret.
 type Webhook struct {
 	ID string `json:"id"`
 	WebhookFields
@@ -38,7 +38,7 @@ type Webhook struct {
 	Tries    []Delivery `json:"deliveries" label:"-" doc:"The last tries, the newest first."`
 }
 
-// Delivery is one try to hand over an event.
+// Delivery is one attempt to deliver an event.
 type Delivery struct {
 	Event   string    `json:"event" doc:"Its id; empty for a test."`
 	Type    string    `json:"type"`
@@ -48,18 +48,18 @@ type Delivery struct {
 	Problem string    `json:"problem,omitempty" doc:"Why there was no answer, or where a redirect leads."`
 }
 
-// CreatedWebhook is the one answer that has the secret.
+// CreatedWebhook is a webhook with its new signing secret. No other response includes the secret.
 type CreatedWebhook struct {
 	Webhook
 	Secret Secret `json:"secret" doc:"For checking signatures, as libraries for Standard Webhooks want it. It is shown here and never again."`
 }
 
-// Webhooks is a list of them.
+// Webhooks is a list of webhooks.
 type Webhooks struct {
 	Webhooks []Webhook `json:"webhooks"`
 }
 
-// WebhookReplay lets a webhook go on from another place.
+// WebhookReplay is a request to move a webhook to another position in the event feed.
 type WebhookReplay struct {
 	After string `json:"after" is:"length=60 text=word" flag:"after" usage:"the event after which it goes on; oldest: all that are kept" doc:"The event after which it goes on, earlier or later than where it is; oldest: all that are kept are sent again."`
 	Skip  bool   `json:"skip" flag:"skip" usage:"pass over the event that is refused" doc:"In place of after: pass over the event that is refused now."`

@@ -22,7 +22,7 @@ func MapSeq[From, To any](rows iter.Seq[From], f func(From) To) iter.Seq[To] {
 	}
 }
 
-// Filter returns the rows for which keep is true.
+// Filter returns an iterator over the elements for which keep returns true.
 func Filter[T any](rows iter.Seq[T], keep func(T) bool) iter.Seq[T] {
 	return func(yield func(T) bool) {
 		for row := range rows {
@@ -33,7 +33,7 @@ func Filter[T any](rows iter.Seq[T], keep func(T) bool) iter.Seq[T] {
 	}
 }
 
-// Count counts rows.
+// Count returns the number of elements in a sequence.
 func Count[T any](rows iter.Seq[T]) (n int) {
 	for range rows {
 		n++
@@ -41,7 +41,8 @@ func Count[T any](rows iter.Seq[T]) (n int) {
 	return n
 }
 
-// ExactOrSimilar returns same if a row matches it, and like otherwise: a search finds exact matches, or else similar ones.
+// ExactOrSimilar chooses the predicate for a search. It returns exact if any row satisfies it, and similar otherwise,
+// so that similar rows are only found when there is no exact match.
 func ExactOrSimilar[T any](rows iter.Seq[T], exact, similar func(T) bool) func(T) bool {
 	for row := range rows {
 		if exact(row) {

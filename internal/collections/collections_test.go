@@ -8,7 +8,7 @@ import (
 	"domicile/internal/collections"
 )
 
-// A name finds the rows that have it, and rows with a part of it only where none has.
+// A search returns partial matches only if there is no exact match.
 func TestExactOrSimilar_prefersExactMatches(t *testing.T) {
 	for query, want := range map[string][]string{"ann": {"ann"}, "an": {"ann", "joann"}, "eve": nil} {
 		names := slices.Values([]string{"ann", "joann"})

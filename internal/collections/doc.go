@@ -1,2 +1,3 @@
-// Package collections has generic functions for slices and iterators that the standard library lacks. It never modifies its input.
+// Package collections provides generic functions for slices and iterators that the standard library lacks. The
+// functions never modify their input.
 package collections

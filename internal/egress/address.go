@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// addressClass is the classification of an address.
+// addressClass is the category of an IP address.
 type addressClass int
 
 const (
@@ -15,8 +15,8 @@ const (
 	forbidden
 )
 
-// forbiddenRanges are special-use (IANA special-purpose registries, RFC 6890) or embed an IPv4 address that is not checked. No
-// allow-list opens them.
+// forbiddenRanges returns the ranges that no configuration can allow. They are either special-use (see the IANA
+// special-purpose registries and RFC 6890) or embed an IPv4 address that is not checked.
 func forbiddenRanges() []netip.Prefix {
 	return mustParsePrefixes(
 		"0.0.0.0/8",          // this network
@@ -38,7 +38,7 @@ func forbiddenRanges() []netip.Prefix {
 	)
 }
 
-// privateRanges may be opened by the operator.
+// privateRanges returns the ranges that are blocked unless the operator allows them.
 func privateRanges() []netip.Prefix {
 	return mustParsePrefixes(
 		"10.0.0.0/8",
@@ -57,7 +57,7 @@ func mustParsePrefixes(cidrs ...string) []netip.Prefix {
 	return list
 }
 
-// addressClassifier classifies addresses; the tables are parsed once.
+// addressClassifier classifies IP addresses. It holds the ranges so that they are parsed only once.
 type addressClassifier struct {
 	forbidden []netip.Prefix
 	private   []netip.Prefix
@@ -68,13 +68,13 @@ func newAddressClassifier() addressClassifier {
 	return addressClassifier{
 		forbidden: forbiddenRanges(),
 		private:   privateRanges(),
-		// The only IPv6 space in public use. All else, such as ::, mapped and
-		// compatible IPv4, NAT64, link-local, site-local and multicast, is out.
+		// This is the only IPv6 range in public use. Everything else is forbidden, including ::, IPv4-compatible
+		// addresses, NAT64, link-local, site-local and multicast.
 		global6: netip.MustParsePrefix("2000::/3"),
 	}
 }
 
-// classify judges one address; IPv4 inside IPv6 is judged as IPv4.
+// classify returns the class of an address. An IPv4-mapped IPv6 address is classified as IPv4.
 func (b addressClassifier) classify(addr netip.Addr) addressClass {
 	addr = addr.Unmap().WithZone("")
 	switch {
@@ -93,8 +93,8 @@ func (b addressClassifier) classify(addr netip.Addr) addressClass {
 	}
 }
 
-// CanAllow reports whether adding a network to Config.AllowPrivate can have an effect: loopback, link-local and other special-use networks
-// stay blocked.
+// CanAllow reports whether adding a network to Config.AllowPrivate can have any effect. Loopback, link-local and other
+// special-use networks always stay blocked.
 func CanAllow(network netip.Prefix) bool {
 	classifier := newAddressClassifier()
 	network = network.Masked()

@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	defaultConnectTimeout = 5 * time.Second // enough for two lost DNS queries, or two lost packets of a connection
+	defaultConnectTimeout = 5 * time.Second // allows for two lost DNS queries or two lost TCP handshake packets
 	defaultHeaderTimeout  = 10 * time.Second
 	defaultTotalTimeout   = 15 * time.Second
 	defaultMaxBody        = 768 << 10
@@ -28,33 +28,33 @@ const (
 	maxHeaderBytes        = 32 << 10
 	idleConnections       = 64
 	idlePerHost           = 8
-	pingAfter             = 5 * time.Second // of silence on a connection that many requests share
+	pingAfter             = 5 * time.Second // idle time before an HTTP/2 connection is pinged
 )
 
-// Config says what is reachable and for how long; the zero value is the
-// strictest: public addresses, https, port 443.
+// Config specifies what a Client can reach, and its limits. The zero value is the strictest configuration, which allows
+// only HTTPS to public addresses on port 443.
 type Config struct {
-	Kind Kind // under which its calls are counted
+	Kind Kind // category under which connections are counted
 
-	AllowPrivate  []netip.Prefix  // private ranges the operator opens (RFC 1918, CGNAT, ULA); nothing else opens
-	AllowLoopback bool            // development and tests: loopback, any port
-	AllowHTTP     bool            // development and tests: http and port 80 as well
-	AllowPorts    []uint16        // beside 443
-	Ports         func() []uint16 // likewise, read at each call; nil = none
-	RootCAs       *x509.CertPool  // nil = the system's
+	AllowPrivate  []netip.Prefix  // allowed private ranges (RFC 1918, CGNAT, ULA); other ranges have no effect
+	AllowLoopback bool            // allow loopback on any port; for development and tests
+	AllowHTTP     bool            // allow HTTP and port 80; for development and tests
+	AllowPorts    []uint16        // allowed ports in addition to 443
+	Ports         func() []uint16 // like AllowPorts, but called for each connection; may be nil
+	RootCAs       *x509.CertPool  // nil for the system roots
 
-	ConnectTimeout time.Duration // resolve and connect, and again for TLS; 0 = 5 s
-	HeaderTimeout  time.Duration // until the answer's headers; 0 = 10 s
-	TotalTimeout   time.Duration // all of it, body included; 0 = 15 s
-	MaxBody        int64         // bytes of an answer; 0 = 768 KiB
+	ConnectTimeout time.Duration // for DNS and TCP, and separately for the TLS handshake; default 5s
+	HeaderTimeout  time.Duration // for receiving the response headers; default 10s
+	TotalTimeout   time.Duration // for the whole request, including the body; default 15s
+	MaxBody        int64         // maximum response size in bytes; default 768 KiB
 
-	UserAgent string // says who calls; empty = "Domicile"
+	UserAgent string // default "Domicile"
 
-	Resolver      *net.Resolver              // tests: finds the addresses of hosts; nil = the process's
-	BeforeConnect func(netip.AddrPort) error // tests: called after the guard, before a connection is opened; may be nil
+	Resolver      *net.Resolver              // for tests; nil for the default resolver
+	BeforeConnect func(netip.AddrPort) error // for tests; called after the address check; may be nil
 }
 
-// Client is the guarded client for outgoing calls. Safe for concurrent use; create one and share it.
+// Client is the guarded client for outbound requests. It is safe for concurrent use and should be shared.
 type Client struct {
 	cfg       Config
 	addresses addressClassifier
@@ -63,7 +63,7 @@ type Client struct {
 	http      *http.Client
 }
 
-// New returns a client.
+// New returns a Client. Limits that are not set in cfg get their defaults.
 func New(cfg Config) *Client {
 	cfg.ConnectTimeout = positiveOrDefault(cfg.ConnectTimeout, defaultConnectTimeout)
 	cfg.HeaderTimeout = positiveOrDefault(cfg.HeaderTimeout, defaultHeaderTimeout)
@@ -74,18 +74,18 @@ func New(cfg Config) *Client {
 	c := &Client{cfg: cfg, addresses: newAddressClassifier()}
 	c.dialer = &net.Dialer{Timeout: cfg.ConnectTimeout, Control: c.control, Resolver: cfg.Resolver}
 	c.transport = &http.Transport{
-		Proxy:                  nil, // never from the environment
+		Proxy:                  nil, // ignore proxy settings in the environment
 		DialContext:            c.dial,
 		TLSClientConfig:        &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: cfg.RootCAs},
 		TLSHandshakeTimeout:    cfg.ConnectTimeout,
 		ResponseHeaderTimeout:  cfg.HeaderTimeout,
 		MaxResponseHeaderBytes: maxHeaderBytes,
-		ForceAttemptHTTP2:      true, // tenants share hosts, so there is no limit per host: callers limit per tenant
+		ForceAttemptHTTP2:      true, // there is no per-host limit, because tenants share hosts; callers limit each tenant
 		HTTP2:                  &http.HTTP2Config{SendPingTimeout: pingAfter, PingTimeout: pingAfter},
 		MaxIdleConns:           idleConnections,
 		MaxIdleConnsPerHost:    idlePerHost,
 		IdleConnTimeout:        30 * time.Second,
-		DisableCompression:     true, // so that size limits apply to the real size
+		DisableCompression:     true, // so that size limits apply to the uncompressed size
 	}
 	c.http = &http.Client{
 		Transport:     guardedTransport{c},
@@ -94,8 +94,8 @@ func New(cfg Config) *Client {
 	return c
 }
 
-// HTTP returns the guarded http.Client, for libraries that want one. Its errors
-// are *url.Error around *Error; answers to redirects are returned as they are.
+// HTTP returns the guarded http.Client, for libraries that require one. Its errors are of type *url.Error and wrap an
+// *Error. It returns redirect responses without following them.
 func (c *Client) HTTP() *http.Client { return c.http }
 
 // Dial opens a guarded TCP connection.
@@ -111,8 +111,9 @@ func (c *Client) dial(ctx context.Context, network, address string) (net.Conn, e
 	return c.dialer.DialContext(WithCounting(ctx, c.cfg.Kind, address), network, address)
 }
 
-// ValidateURL checks whether a URL resolves to an allowed address, without calling it. The address is checked again at each call. Its
-// errors are *Error: ErrRefusedURL, ErrRefusedAddress, or why its host has no address.
+// ValidateURL checks that a URL resolves to an allowed address, without sending a request. The address is checked again
+// for every connection. Errors are of type *Error, and their reason is ErrRefusedURL, ErrRefusedAddress or a DNS
+// failure.
 func (c *Client) ValidateURL(ctx context.Context, rawURL string) error {
 	u, err := url.Parse(rawURL)
 	if err != nil {
@@ -140,8 +141,8 @@ func (c *Client) ValidateURL(ctx context.Context, rawURL string) error {
 	return &Error{Reason: ErrRefusedAddress, Cause: fmt.Errorf("%s: %v", u.Host, addresses)}
 }
 
-// GetJSON fetches one JSON document of at most maxBytes (0 = the client's
-// limit) into v. Its errors are *Error or *StatusError.
+// GetJSON fetches a JSON document of at most maxBytes and decodes it into v. If maxBytes is 0, the client's limit
+// applies. Errors are of type *Error or *StatusError.
 func (c *Client) GetJSON(ctx context.Context, rawURL string, maxBytes int64, v any) error {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, rawURL, nil)
 	if err != nil {
@@ -176,10 +177,10 @@ func (c *Client) GetJSON(ctx context.Context, rawURL string, maxBytes int64, v a
 	return nil
 }
 
-// byteOrderMark is what some programs put before UTF-8 text.
+// byteOrderMark is the prefix that some programs add to UTF-8 text.
 var byteOrderMark = []byte("\xef\xbb\xbf")
 
-// unwrapURLError strips the method and URL that http.Client puts before an error.
+// unwrapURLError removes the method and URL that http.Client adds to an error.
 func unwrapURLError(err error) error {
 	var wrapped *url.Error
 	if errors.As(err, &wrapped) {
@@ -188,8 +189,8 @@ func unwrapURLError(err error) error {
 	return wrapError(err)
 }
 
-// control sees every address that is about to be dialled, after DNS, and
-// refuses before a packet leaves.
+// control is the dialer's Control function. It runs for every address after DNS resolution, and rejects a disallowed
+// address before any packet is sent.
 func (c *Client) control(network, address string, _ syscall.RawConn) error {
 	if network != "tcp4" && network != "tcp6" {
 		return fmt.Errorf("%w: network %s", ErrRefusedAddress, network)
@@ -225,15 +226,14 @@ func (c *Client) isAllowedPort(port uint16) bool {
 		c.cfg.Ports != nil && slices.Contains(c.cfg.Ports(), port)
 }
 
-// guardedTransport is the transport: it checks the URL, limits time and size, and explains
-// errors. The total time is limited here and not by http.Client.Timeout, which
-// would replace typed errors with its own.
+// guardedTransport checks the URL, limits the duration and size of the response, and converts errors to *Error. It
+// enforces the total timeout itself, because http.Client.Timeout would replace the typed errors with its own.
 type guardedTransport struct{ c *Client }
 
 func (g guardedTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	if err := g.c.checkURL(req.URL); err != nil {
 		if req.Body != nil {
-			_ = req.Body.Close() // a RoundTripper closes the body, errors included
+			_ = req.Body.Close() // a RoundTripper must close the body, even on error
 		}
 		return nil, err
 	}
@@ -267,14 +267,14 @@ func (c *Client) checkURL(u *url.URL) error {
 	return nil
 }
 
-// cappedBody fails with ErrTooLarge instead of reading past its limit.
+// cappedBody is a response body that returns ErrTooLarge instead of reading past its limit.
 type cappedBody struct {
 	body    io.ReadCloser
 	left    int64
 	release context.CancelFunc
 }
 
-// Read returns at most what is left; one byte more is the error.
+// Read reads up to the remaining limit. It requests one extra byte to detect a body that is too large.
 func (b *cappedBody) Read(p []byte) (int, error) {
 	if len(p) == 0 {
 		return 0, nil
@@ -295,7 +295,7 @@ func (b *cappedBody) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// Close ends the request's time limit with the body.
+// Close closes the body and cancels the request's context.
 func (b *cappedBody) Close() error {
 	err := b.body.Close()
 	b.release()

@@ -19,7 +19,7 @@ import (
 	"domicile/internal/egress/egresstest"
 )
 
-// loopbackConfig is the configuration that reaches httptest servers.
+// loopbackConfig returns a configuration that can reach httptest servers.
 func loopbackConfig() Config { return Config{AllowLoopback: true, AllowHTTP: true} }
 
 func startServer(t *testing.T, h http.HandlerFunc) string {
@@ -102,7 +102,7 @@ func TestAttack38_rejectsUnsafeURLsAndResponses(t *testing.T) {
 			tt.cfg.Resolver = resolver
 			c := newTestClient(t, tt.cfg)
 			var v any
-			err := c.ValidateURL(t.Context(), tt.url) // an address that no test serves is checked, not called
+			err := c.ValidateURL(t.Context(), tt.url) // only URLs that this test serves are requested; the others are just validated
 			if strings.Contains(tt.url, port) || err == nil {
 				err = c.GetJSON(t.Context(), tt.url, 0, &v)
 			}
@@ -260,7 +260,8 @@ func TestClient_ignoresProxyFromEnvironment(t *testing.T) {
 	}
 }
 
-// TestClient_sendsConcurrentRequestsToOneHost: tenants share hosts, so sixty requests at once are under way at once, over one connection where the host can.
+// Tenants share hosts, so sixty requests to one host must be able to run concurrently. With HTTP/2, they share one
+// connection.
 func TestClient_sendsConcurrentRequestsToOneHost(t *testing.T) {
 	const numRequests = 60
 	for name, http2 := range map[string]bool{"HTTP/1.1": false, "HTTP/2.0": true} {
@@ -338,7 +339,8 @@ func TestClient_setsUserAgent(t *testing.T) {
 	}
 }
 
-// TestNew_defaultTimeoutsAllowForRetries: no wait ends before what it waits for tries again by itself, and a slow first answer of the day is waited for.
+// The default timeouts leave time for DNS and TCP to retry lost packets, and for a server that is slow to respond after
+// being idle.
 func TestNew_defaultTimeoutsAllowForRetries(t *testing.T) {
 	cfg := New(Config{}).cfg
 	if cfg.ConnectTimeout < 2*nextServerDelay+3*time.Second || cfg.HeaderTimeout < 10*time.Second || cfg.TotalTimeout < cfg.HeaderTimeout+cfg.ConnectTimeout {
@@ -346,8 +348,8 @@ func TestNew_defaultTimeoutsAllowForRetries(t *testing.T) {
 	}
 }
 
-// TestAttack40_rebinding looks a name up twice: the first answer, which a checker would
-// have seen, is public; the second, which is dialled, is loopback.
+// The name resolves to a public address on the first lookup, which a separate check would have seen. It resolves to
+// loopback on the second lookup, which is the one that is dialed.
 func TestAttack40_rebinding(t *testing.T) {
 	var lookups atomic.Int32
 	resolver := newFakeResolver(t, func() net.IP {
@@ -374,7 +376,8 @@ func TestAttack40_rebinding(t *testing.T) {
 	}
 }
 
-// newFakeResolver answers every A question with the next address and others with none.
+// newFakeResolver returns a resolver that answers every A query with the result of next, and all other queries with no
+// records.
 func newFakeResolver(t *testing.T, next func() net.IP) *net.Resolver {
 	t.Helper()
 	conn, err := net.ListenPacket("udp4", "127.0.0.1:0")

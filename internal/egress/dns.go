@@ -14,24 +14,24 @@ import (
 
 const (
 	defaultDNSTimeout = 5 * time.Second
-	maxRecords        = 20  // per answer; further ones are ignored
-	maxRecordBytes    = 512 // bytes of one
+	maxRecords        = 20  // per response; additional records are ignored
+	maxRecordBytes    = 512 // longer records are truncated
 )
 
-// DNSConfig lists the resolvers.
+// DNSConfig configures a Resolver.
 type DNSConfig struct {
-	Servers []string      // host:port of recursive resolvers, each of which is asked; none = the system's, as one
-	Timeout time.Duration // of a query to all of them; 0 = 5 s
+	Servers []string      // host:port of each recursive resolver to query; if empty, the system's name servers act as one
+	Timeout time.Duration // for a lookup on all servers; default 5s
 }
 
-// Resolver reads TXT records. Safe for concurrent use. The servers are the operator's choice, not a tenant's: they may be at
-// any address.
+// Resolver looks up TXT records. It is safe for concurrent use. The servers may have any address, because they are
+// chosen by the operator and not by a tenant.
 type Resolver struct {
 	timeout time.Duration
 	servers []*net.Resolver
 }
 
-// NewResolver returns a resolver. A server that is not host:port is an error.
+// NewResolver returns a Resolver. It returns an error if a server address is not in the form host:port.
 func NewResolver(cfg DNSConfig) (*Resolver, error) {
 	r := &Resolver{timeout: positiveOrDefault(cfg.Timeout, defaultDNSTimeout)}
 	for _, server := range cfg.Servers {
@@ -52,13 +52,14 @@ func NewResolver(cfg DNSConfig) (*Resolver, error) {
 	return r, nil
 }
 
-// Answer is what one server said about a name.
+// Answer is one server's response to a TXT query.
 type Answer struct {
-	Records []string // each one's strings joined (RFC 7208 §3.3), bounded in number and length; none: the server knows of none
-	Err     error    // the server gave no usable answer; the text is safe to show to tenants
+	Records []string // each record's strings are joined (RFC 7208 §3.3); limited in number and length
+	Err     error    // set if there was no usable response; safe to show to tenants
 }
 
-// LookupTXT asks every server for the TXT records of an absolute name, all at once. The answers are in the order of the servers.
+// LookupTXT queries all servers concurrently for the TXT records of an absolute name. The answers are in the same order
+// as the servers.
 func (r *Resolver) LookupTXT(ctx context.Context, name string) []Answer {
 	ctx, cancel := context.WithTimeout(ctx, r.timeout)
 	defer cancel()
@@ -72,7 +73,7 @@ func (r *Resolver) LookupTXT(ctx context.Context, name string) []Answer {
 }
 
 func queryTXT(ctx context.Context, server *net.Resolver, name string) Answer {
-	records, err := server.LookupTXT(ctx, strings.TrimSuffix(name, ".")+".") // absolute: no search list
+	records, err := server.LookupTXT(ctx, strings.TrimSuffix(name, ".")+".") // the trailing dot bypasses the search list
 	if err != nil {
 		var dnsErr *net.DNSError
 		switch {

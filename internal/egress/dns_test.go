@@ -71,7 +71,7 @@ func TestResolver_queriesEachServer(t *testing.T) {
 	}
 }
 
-// A server that fails does not say that there is no record.
+// A server failure is reported as an error, not as an absence of records.
 func TestResolver_reportsServerFailures(t *testing.T) {
 	for name, test := range map[string]struct {
 		mode dnstest.Mode

@@ -15,8 +15,9 @@ const (
 	endpointMaxBody = 64 << 10
 )
 
-// ForEndpoint returns a client that calls only the scheme, host and port of one URL, and reads only small responses. It is for a service
-// of the node's own platform, whose address the guard refuses. The URL must come from the operator, never from a tenant.
+// ForEndpoint returns a client that can reach only the scheme, host and port of one URL, and reads only small
+// responses. It is for services of the node's own platform, whose addresses the guarded client rejects. The URL must
+// come from the operator, never from a tenant.
 func ForEndpoint(kind Kind, endpoint *url.URL) *http.Client {
 	return &http.Client{
 		Timeout:       endpointTimeout,
@@ -33,7 +34,7 @@ func ForEndpoint(kind Kind, endpoint *url.URL) *http.Client {
 	}
 }
 
-// pinnedTransport is a transport to one origin.
+// pinnedTransport is a transport that allows requests to only one origin.
 type pinnedTransport struct {
 	scheme, host string
 	next         http.RoundTripper

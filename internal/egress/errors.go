@@ -9,7 +9,7 @@ import (
 	"net"
 )
 
-// The reasons a request fails. Their texts may be shown to tenants: they say
+// These errors are the reasons why a request can fail. Their messages are safe to show to tenants, because they reveal
 // nothing about networks, addresses or other hosts.
 var (
 	ErrRefusedAddress = errors.New("address is not allowed")
@@ -22,32 +22,33 @@ var (
 	ErrNotJSON        = errors.New("answer is not JSON")
 )
 
-// StatusError is an answer that was not 200; redirects are not followed and
-// end here.
+// StatusError reports a response with a status other than 200. This includes redirects, which are not followed.
 type StatusError struct{ Code int }
 
-// Error returns the status code only.
+// Error returns a message that contains only the status code.
 func (e *StatusError) Error() string { return fmt.Sprintf("unexpected status %d", e.Code) }
 
-// FieldTypeError is a member of a JSON document with the wrong type. Its name comes from the reader's type, not from the document.
+// FieldTypeError reports a JSON field that has the wrong type. Name comes from the Go type that is being decoded, not
+// from the document.
 type FieldTypeError struct{ Name string }
 
-// Error names the member.
+// Error returns a message that contains the field name.
 func (e *FieldTypeError) Error() string { return e.Name + " has the wrong type" }
 
-// Error joins a reason that anyone may read with a cause for operators.
+// Error combines a reason that is safe to show to anyone with a cause that is only for operators.
 type Error struct {
-	Reason error // one of the sentinels of this package, or a *FieldTypeError
-	Cause  error // may name addresses; for logs only
+	Reason error // one of this package's sentinel errors, or a *FieldTypeError
+	Cause  error // may contain addresses; for logs only
 }
 
-// Error is the text of the reason alone.
+// Error returns the message of the reason, without the cause.
 func (e *Error) Error() string { return e.Reason.Error() }
 
-// Unwrap returns both, so errors.Is finds the reason.
+// Unwrap returns the reason and the cause, so that errors.Is matches either.
 func (e *Error) Unwrap() []error { return []error{e.Reason, e.Cause} }
 
-// wrapError turns an error of the HTTP stack into an *Error. A caller's own cancellation stays recognizable as such.
+// wrapError converts an error from the HTTP stack to an *Error. The original error is kept as the cause, so callers can
+// still detect context.Canceled.
 func wrapError(err error) error {
 	var wrapped *Error
 	if err == nil || errors.As(err, &wrapped) {

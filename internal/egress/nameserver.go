@@ -13,44 +13,46 @@ import (
 )
 
 const (
-	nextServerDelay     = time.Second // until the next name server is asked too
-	attemptsPerServer   = 2           // in which each of them is asked: a packet may be lost
-	unresponsivePenalty = time.Minute // for how long a silent server is asked last
+	nextServerDelay     = time.Second // delay before the next name server is also queried
+	attemptsPerServer   = 2           // more than one, because a packet may be lost
+	unresponsivePenalty = time.Minute // how long an unresponsive server is queried last
 	resolvConf          = "/etc/resolv.conf"
 )
 
-// nameservers are interchangeable recursive name servers. The Go resolver waits five seconds for each before it asks the next, which is
-// longer than a connection may take. Here the next one is asked after a second, while the earlier ones may still answer.
+// nameservers is a set of interchangeable recursive name servers. The Go resolver waits five seconds for each server
+// before it tries the next, which is too long for the connect timeout. This type queries the next server after one
+// second, and still accepts responses from the earlier ones.
 type nameservers struct {
-	list  func() []netip.AddrPort // in order of preference; none: the Go resolver's choice
-	delay time.Duration           // until the next one is asked too
+	list  func() []netip.AddrPort // in order of preference; if empty, the Go resolver chooses
+	delay time.Duration           // before the next server is also queried
 
 	mu           sync.Mutex
-	unresponsive map[netip.AddrPort]time.Time // since when; guarded by mu
+	unresponsive map[netip.AddrPort]time.Time // time of each server's last failure; guarded by mu
 }
 
 func newNameservers(list func() []netip.AddrPort) *nameservers {
 	return &nameservers{list: list, delay: nextServerDelay, unresponsive: make(map[netip.AddrPort]time.Time)}
 }
 
-// SystemResolver asks the name servers of the system. A process that makes it its net.DefaultResolver reaches its peers, identity
-// providers and mail servers while the first name server is silent.
+// SystemResolver returns a resolver that uses the system's name servers. If it is installed as net.DefaultResolver, the
+// process can reach its peers, identity providers and mail servers even when the first name server does not respond.
 func SystemResolver() *net.Resolver {
 	resolver := newNameservers(systemServers).resolver()
-	resolver.PreferGo = false // use the system's own resolver where it requires that
+	resolver.PreferGo = false // use the native resolver on systems that require it
 	return resolver
 }
 
-// resolver returns a resolver that asks them. All else is Go's own: /etc/hosts, search lists, truncated answers.
+// resolver returns a resolver that queries the name servers. The Go resolver still handles everything else, such as
+// /etc/hosts, search lists and truncated responses.
 func (n *nameservers) resolver() *net.Resolver { return &net.Resolver{PreferGo: true, Dial: n.dial} }
 
-// dial makes the connection for one question of the Go resolver, which names the server that it would ask.
+// dial returns the connection for one query of the Go resolver. address is the server that the Go resolver would use.
 func (n *nameservers) dial(ctx context.Context, network, address string) (net.Conn, error) {
 	servers := n.orderedServers()
 	if len(servers) == 0 {
 		return Dial(ctx, ToDNS, network, address)
 	}
-	if !strings.HasPrefix(network, "udp") { // an answer was too long for a packet
+	if !strings.HasPrefix(network, "udp") { // retry over TCP after a truncated response
 		return Dial(ctx, ToDNS, network, servers[0].String())
 	}
 	socket, err := net.ListenUDP("udp", nil)
@@ -60,7 +62,7 @@ func (n *nameservers) dial(ctx context.Context, network, address string) (net.Co
 	return &queryConn{UDPConn: socket, servers: servers, delay: n.delay, recordResult: n.recordResult}, nil
 }
 
-// orderedServers returns the servers to ask; those that failed recently come last.
+// orderedServers returns the servers to query, with those that failed recently at the end.
 func (n *nameservers) orderedServers() []netip.AddrPort {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -75,7 +77,7 @@ func (n *nameservers) orderedServers() []netip.AddrPort {
 	return servers
 }
 
-// recordResult records which server answered, and which earlier ones failed.
+// recordResult records which server responded and which of the servers before it did not.
 func (n *nameservers) recordResult(responder netip.AddrPort, unresponsive []netip.AddrPort) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -88,7 +90,7 @@ func (n *nameservers) recordResult(responder netip.AddrPort, unresponsive []neti
 	}
 }
 
-// queryConn is the socket of one question to several servers; the first answer counts.
+// queryConn is a UDP socket that sends one query to several servers and accepts the first response.
 type queryConn struct {
 	*net.UDPConn
 	servers      []netip.AddrPort
@@ -96,11 +98,11 @@ type queryConn struct {
 	recordResult func(responder netip.AddrPort, silent []netip.AddrPort)
 
 	message []byte
-	failed  int // answers that were none
+	failed  int // number of SERVFAIL and REFUSED responses
 	timers  []*time.Timer
 }
 
-// Write queries the first server, and then the others while there is no answer.
+// Write sends the query to the first server, and schedules it for the other servers in case there is no response.
 func (q *queryConn) Write(message []byte) (int, error) {
 	message = bytes.Clone(message)
 	q.message = message
@@ -110,7 +112,7 @@ func (q *queryConn) Write(message []byte) (int, error) {
 	}
 	n, err := q.send(message, q.servers[0])
 	if err != nil && len(q.timers) > 0 {
-		return len(message), nil // this server is unreachable; the next may not be
+		return len(message), nil // this server is unreachable, but the next may respond
 	}
 	return n, err
 }
@@ -120,7 +122,8 @@ func (q *queryConn) send(message []byte, server netip.AddrPort) (int, error) {
 	return q.WriteToUDPAddrPort(message, server)
 }
 
-// Read returns the first answer. A server's failure is returned only if all others fail too. The resolver validates the rest.
+// Read returns the first response. It returns a SERVFAIL or REFUSED response only if all other servers have also
+// failed. The Go resolver validates the rest of the message.
 func (q *queryConn) Read(buf []byte) (int, error) {
 	for {
 		n, from, err := q.ReadFromUDPAddrPort(buf)
@@ -143,19 +146,20 @@ func (q *queryConn) Read(buf []byte) (int, error) {
 	}
 }
 
-// Of a DNS message (RFC 1035 §4.1.1).
+// Header size and response codes of a DNS message (RFC 1035 §4.1.1).
 const (
 	headerSize         = 12
 	rcodeServerFailure = 2
 	rcodeRefused       = 5
 )
 
-// normalizeAddr normalizes an address for comparison: mapped ones become IPv4, and a zone has two spellings.
+// normalizeAddr prepares an address for comparison. It converts an IPv4-mapped address to IPv4, and removes the zone,
+// which can be either a name or a number.
 func normalizeAddr(a netip.AddrPort) netip.AddrPort {
 	return netip.AddrPortFrom(a.Addr().Unmap().WithZone(""), a.Port())
 }
 
-// Close ends the question.
+// Close cancels any scheduled queries and closes the socket.
 func (q *queryConn) Close() error {
 	for _, timer := range q.timers {
 		timer.Stop()
@@ -163,7 +167,8 @@ func (q *queryConn) Close() error {
 	return q.UDPConn.Close()
 }
 
-// systemServers reads the name servers of the system, as the Go resolver does. They may change while a node runs.
+// systemServers reads the system's name servers from resolv.conf, as the Go resolver does. The file can change while
+// the node is running.
 func systemServers() []netip.AddrPort {
 	text, err := os.ReadFile(resolvConf)
 	if err != nil {
@@ -172,7 +177,7 @@ func systemServers() []netip.AddrPort {
 	return parseServers(string(text))
 }
 
-const maxServers = 3 // that the Go resolver looks at
+const maxServers = 3 // same limit as the Go resolver
 
 func parseServers(conf string) []netip.AddrPort {
 	var servers []netip.AddrPort

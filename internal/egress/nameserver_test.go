@@ -12,7 +12,7 @@ import (
 
 const testHostname = "idp.acme.example"
 
-// newTestNameservers is name servers of which the next one is asked soon.
+// newTestNameservers returns a set of name servers with a short delay between queries.
 func newTestNameservers(servers ...*dnstest.Server) *nameservers {
 	n := newNameservers(func() []netip.AddrPort {
 		var list []netip.AddrPort
@@ -33,8 +33,8 @@ func startDNSServer(t *testing.T) *dnstest.Server {
 	return server
 }
 
-// TestNameservers_failOverToNextServer: while one is silent, fails or talks nonsense the other one answers, in time for a connection, and is asked first
-// from then on; an answer that is too long for a packet comes from it too.
+// If the first server is silent, fails or sends garbage, the second server responds within the connect timeout. A
+// silent server is queried last from then on. A response that is too large for UDP is also retrieved.
 func TestNameservers_failOverToNextServer(t *testing.T) {
 	for name, mode := range map[string]dnstest.Mode{
 		"silent": dnstest.Silent, "failing": dnstest.Failing, "refusing": dnstest.Refusing, "garbled": dnstest.Garbled,
@@ -63,7 +63,7 @@ func TestNameservers_failOverToNextServer(t *testing.T) {
 	}
 }
 
-// TestNameservers_retryAfterLostPacket: a lone server is asked again.
+// A query is retried even if there is only one server.
 func TestNameservers_retryAfterLostPacket(t *testing.T) {
 	server := startDNSServer(t)
 	server.SetMode(dnstest.Silent)

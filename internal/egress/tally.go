@@ -12,7 +12,7 @@ import (
 	"domicile/internal/api"
 )
 
-// Kind is the purpose of an outgoing call.
+// Kind is the purpose of an outbound connection.
 type Kind string
 
 // Every connection that a node opens has one of these kinds.
@@ -28,41 +28,43 @@ const (
 	ToTelemetry   Kind = "telemetry"
 )
 
-// DefaultCounter counts the outgoing calls of this process. It is global, like net.DefaultResolver.
+// DefaultCounter counts the outbound connections of this process. It is global, like net.DefaultResolver.
 var DefaultCounter = NewCounter()
 
-// WithCounting returns a context under which Called counts each address that is dialled, whether or not it answers.
+// WithCounting returns a context in which DefaultCounter counts every address that is dialed, whether or not the
+// connection succeeds.
 func WithCounting(ctx context.Context, kind Kind, host string) context.Context {
 	return httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{ConnectDone: func(_, address string, err error) {
-		if !errors.Is(err, ErrRefusedAddress) { // no packet left
+		if !errors.Is(err, ErrRefusedAddress) { // no packet is sent to a rejected address
 			DefaultCounter.count(kind, host, address)
 		}
 	}})
 }
 
-// Dial opens a counted connection to an address that the operator chose, so without a guard.
+// Dial opens a connection and counts it. It does not check the address, which must come from the operator.
 func Dial(ctx context.Context, kind Kind, network, address string) (net.Conn, error) {
 	return new(net.Dialer).DialContext(WithCounting(ctx, kind, address), network, address)
 }
 
-// Tenants choose hosts, and hosts change their addresses. Beyond these numbers of rows, new addresses and then new hosts are counted together.
+// The number of rows must be limited, because tenants choose hosts and hosts change their addresses. Beyond
+// maxAddresses rows, new addresses of a host share a row. Beyond maxHosts rows, new hosts also share a row.
 const (
 	maxAddresses  = 30_000
 	maxHosts      = 40_000
 	overflowLabel = "others"
 )
 
-// Counter counts calls by destination. It is safe for concurrent use.
+// Counter counts outbound connections by destination. It is safe for concurrent use.
 type Counter struct {
-	// NewDestination has a value once there is a new destination.
+	// NewDestination receives a value when a new destination is added.
 	NewDestination chan struct{}
 
 	mu    sync.Mutex
-	rows  []api.Called      // in the order in which they came; guarded by mu
+	rows  []api.Called      // in insertion order; guarded by mu
 	index map[[3]string]int // guarded by mu
 }
 
-// NewCounter makes an empty one.
+// NewCounter returns an empty Counter.
 func NewCounter() *Counter {
 	return &Counter{NewDestination: make(chan struct{}, 1), index: make(map[[3]string]int)}
 }
@@ -72,7 +74,7 @@ func (t *Counter) count(kind Kind, host, address string) {
 	t.Add(api.Called{Kind: string(kind), Host: host, Address: address, Count: 1, First: now, Last: now})
 }
 
-// Add counts calls, also those from before a restart.
+// Add adds c to the counts. It is also used to restore the counts from before a restart.
 func (t *Counter) Add(c api.Called) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -1,5 +1,7 @@
-// Package idp has what is known of each identity provider: one row for each, in providers.json. It says how a provider is recognized, how it
-// differs from the standard, and the labels of the fields that an administrator has to fill in there.
+// Package idp describes the known identity providers, with one entry for each in providers.json. An entry specifies how
+// to recognize the identity provider, how it deviates from the standards, and the labels of the fields that an
+// administrator must fill in.
 //
-// It holds only data, no rules. The SCIM service tolerates deviations by kind, not by provider: see scim/schema.
+// The package holds only data. The SCIM service tolerates deviations by type, regardless of the identity provider (see
+// scim/schema).
 package idp

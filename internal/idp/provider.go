@@ -8,81 +8,84 @@ import (
 	"strings"
 )
 
-// Provider is a row. Names of menus and fields are in the provider's own words; notes are texts of the catalogue.
+// Provider is an entry in providers.json. Menus and fields are named as in the identity provider's own user interface.
+// Notes are English strings that are translated for display.
 type Provider struct {
 	ID   string `json:"id"`
 	Name string `json:"name"`
 
-	Hosts []string `json:"hosts"` // of its issuers; ".okta.com" is every host below okta.com
-	Path  string   `json:"path"`  // that its issuers contain, where it may be installed at any host
+	Hosts []string `json:"hosts"` // issuer hosts; ".okta.com" matches every subdomain of okta.com
+	Path  string   `json:"path"`  // substring of the issuer path, for products that can run on any host
 
-	// Immutable names the claim with the provider's own id of the person, which SCIM's externalId may carry. The subject of some providers differs
-	// from application to application.
+	// Immutable is the claim that holds the identity provider's own user ID, which SCIM may send as externalId. It is
+	// needed because some identity providers use a different subject for each application.
 	Immutable string `json:"immutable"`
-	// Authoritative: an address about which the provider does not say whether it is verified counts as verified, because it comes from the
-	// organization's own tenant.
+	// Authoritative means that an email address counts as verified if the identity provider does not state otherwise,
+	// because it comes from the organization's own tenant.
 	Authoritative bool `json:"authoritative"`
-	// VerifiedClaim is asked where the provider does not send email_verified; empty: there is none.
+	// VerifiedClaim is the claim to check if the identity provider does not send email_verified. It may be empty.
 	VerifiedClaim string `json:"verified_claim"`
-	// DomainClaim names the organization's domain where every account in the world has the same issuer; else empty.
+	// DomainClaim is the claim that holds the organization's domain. It is only set for identity providers that use the
+	// same issuer for all accounts.
 	DomainClaim string `json:"domain_claim"`
-	// Certificate: private_key_jwt takes a certificate that was uploaded, instead of keys that the provider fetches.
+	// Certificate means that private_key_jwt requires an uploaded certificate, because the identity provider does not
+	// fetch keys.
 	Certificate bool `json:"certificate"`
-	// NoPromptLogin: the provider does not support prompt=login (OpenID Connect Core §3.1.2.1). It may respond to an unsupported prompt with
-	// its own error page, and never redirect back.
+	// NoPromptLogin means that the identity provider does not support prompt=login (OpenID Connect Core §3.1.2.1). It
+	// may respond to an unsupported prompt with its own error page and never redirect back.
 	NoPromptLogin bool `json:"no_prompt_login"`
-	// Failures classify its error descriptions by prefix.
+	// Failures maps prefixes of the identity provider's error descriptions to failure types.
 	Failures map[string]Failure `json:"failures"`
 
-	Checked string      `json:"checked"` // the day on which its labels were last compared with its documentation
+	Checked string      `json:"checked"` // date when the labels were last checked against the documentation
 	SignIn  SignInGuide `json:"sign_in"`
 	Sync    SyncGuide   `json:"sync"`
 }
 
-// SignInGuide says how sign-in is set up there.
+// SignInGuide describes how to set up single sign-on at an identity provider.
 type SignInGuide struct {
-	Open         string       `json:"open"` // where to click
+	Open         string       `json:"open"` // menu path to the settings
 	Enter        []GuideField `json:"enter"`
-	Issuer       string       `json:"issuer"` // as an example
-	Same         bool         `json:"same"`   // for all its customers
+	Issuer       string       `json:"issuer"` // example issuer
+	Same         bool         `json:"same"`   // all customers have the same issuer
 	AuthMethod   string       `json:"auth_method"`
-	ClientID     string       `json:"client_id"` // where it is shown
+	ClientID     string       `json:"client_id"` // where to find the client ID
 	ClientSecret string       `json:"client_secret"`
 	Notes        []string     `json:"notes"`
 }
 
-// GuideField is a field there, and which of our addresses goes into it.
+// GuideField is a field in the identity provider's settings and the Domicile URL to enter in it.
 type GuideField struct {
 	Field string `json:"field"`
-	Value string `json:"value"` // as of api.ConnectionSetup
+	Value string `json:"value"` // name of the URL in api.ConnectionSetup
 }
 
-// SyncGuide says how provisioning is set up there.
+// SyncGuide describes how to set up SCIM provisioning at an identity provider.
 type SyncGuide struct {
 	Open  string   `json:"open"`
-	Base  string   `json:"base"` // what it calls the SCIM base URL
+	Base  string   `json:"base"` // label of the field for the SCIM base URL
 	Token string   `json:"token"`
 	Notes []string `json:"notes"`
 }
 
-// Failure is what a provider's own error code means to us.
+// Failure classifies an error that is specific to an identity provider.
 type Failure string
 
-// The failures that are worth telling apart.
+// Values of Failure.
 const (
 	FailureUnknown       Failure = ""
-	FailureNotAssigned   Failure = "not_assigned"   // the person is not assigned to our application there
-	FailureAccount       Failure = "account"        // the person's account is blocked, or excluded by a policy of the organization
-	FailureConsent       Failure = "consent"        // nobody at the organization has consented to the application
+	FailureNotAssigned   Failure = "not_assigned"   // the user is not assigned to the application
+	FailureAccount       Failure = "account"        // the account is blocked, or excluded by a policy of the organization
+	FailureConsent       Failure = "consent"        // the organization has not consented to the application
 	FailureSecretExpired Failure = "secret_expired" // the client secret has expired
 	FailureSecretWrong   Failure = "secret_wrong"   // the client secret is wrong
-	FailureExpired       Failure = "expired"        // the login page was open for too long, or in two tabs; the next try finds the person signed in
+	FailureExpired       Failure = "expired"        // the sign-in page was open for too long or in two tabs; a retry will succeed
 )
 
 //go:embed providers.json
 var providersJSON []byte
 
-// All has every provider. The last stands for those that are not known.
+// All lists the known identity providers. The last entry is the generic one, which is used for all others.
 var All = func() (all []Provider) {
 	decoder := json.NewDecoder(bytes.NewReader(providersJSON))
 	decoder.DisallowUnknownFields()
@@ -92,15 +95,16 @@ var All = func() (all []Provider) {
 	return all
 }()
 
-// Other reports whether it stands for all that are not known.
+// Other reports whether p is the generic entry for unknown identity providers.
 func (p *Provider) Other() bool { return p.ID == All[len(All)-1].ID }
 
-// ByID finds a provider by its id, or the one for all others.
+// ByID returns the identity provider with the given ID, or the generic entry if there is none.
 func ByID(id string) *Provider {
 	return findProvider(func(p *Provider) bool { return p.ID == id })
 }
 
-// ByIssuer finds the provider of an issuer or authority, or the one for all others.
+// ByIssuer returns the identity provider that matches an issuer or authority URL, or the generic entry if there is
+// none.
 func ByIssuer(issuer string) *Provider {
 	u, err := url.Parse(issuer)
 	if err != nil {
@@ -128,7 +132,8 @@ func (p *Provider) matchesIssuer(host, path string) bool {
 	return p.Path != "" && strings.Contains(path, p.Path)
 }
 
-// DisplayName returns the name of an issuer's provider, or the issuer's host if the provider is unknown.
+// DisplayName returns the name of the identity provider for an issuer, or the issuer's host if the identity provider is
+// unknown.
 func DisplayName(issuer string) string {
 	if p := ByIssuer(issuer); !p.Other() {
 		return p.Name
@@ -139,7 +144,8 @@ func DisplayName(issuer string) string {
 	return issuer
 }
 
-// ClassifyError classifies a provider's error description. The text is untrusted, so only its prefix is compared.
+// ClassifyError classifies an error description from the identity provider. The description is untrusted, so only its
+// prefix is compared.
 func (p *Provider) ClassifyError(description string) Failure {
 	for _, known := range []map[string]Failure{p.Failures, All[len(All)-1].Failures} {
 		for prefix, failure := range known { // any order: no prefix begins with another one

@@ -7,14 +7,14 @@ import (
 	"strings"
 )
 
-// Catalog recovers the format and the arguments of a finished sentence, such as one that was stored.
+// Catalog recovers the format and arguments from an already formatted message, such as a stored one.
 type Catalog struct{ patterns []pattern }
 
 type pattern struct {
 	format   string
 	literals []string
 	verbs    []byte
-	length   int // of all literals and quotation marks
+	length   int // total length of the literals and the quotation marks of %q
 }
 
 // NewCatalog returns a catalog of formats. Their verbs must be %d, %q, %s or %v, without flags.
@@ -59,7 +59,7 @@ func matchPattern(text string, literals []string, verbs []byte) ([]any, bool) {
 	return nil, false
 }
 
-// parseArg returns the value that the verb formats as text.
+// parseArg returns the value that produces text when it is formatted with verb.
 func parseArg(verb byte, text string) (any, bool) {
 	switch verb {
 	case 'd':

@@ -1,3 +1,5 @@
-// Package message keeps the format and the arguments of an English message, so that it can be translated or stored in another wording.
-// It is deterministic, because the ledger uses it. It never translates: package ui does.
+// Package message represents an English message as a format and its arguments, so that the message can be translated,
+// or stored with different wording.
+//
+// The package is deterministic, because the ledger uses it. Translation is done by package ui.
 package message

@@ -13,11 +13,11 @@ type Message struct {
 	Args   []any
 }
 
-// Field is an argument that names a field of the API. Pages show the field's label instead.
+// Field is an argument that holds the name of an API field. Pages show the field's label instead.
 type Field string
 
-// New returns a message. It converts the arguments to the types that Catalog.Parse returns: int for %d, and string for %q, %s and %v.
-// An argument that is or has a Message becomes a nested Message.
+// New returns a message. It converts the arguments to the types that Catalog.Parse returns: int for %d, and string for
+// %q, %s and %v. An argument that is a Message or has a Message method becomes a nested Message.
 func New(format string, args ...any) Message {
 	m := Message{Format: format, Args: slices.Clone(args)}
 	for i, verb := range m.Verbs() {
@@ -28,10 +28,10 @@ func New(format string, args ...any) Message {
 	return m
 }
 
-// Text returns a message for a finished sentence whose format is not known.
+// Text returns a message for already formatted text whose format is unknown.
 func Text(text string) Message { return Message{Format: "%s", Args: []any{text}} }
 
-// normalizeArg returns a value that the verb formats exactly like arg.
+// normalizeArg converts arg to a basic type that produces the same output with the given verb.
 func normalizeArg(verb byte, arg any) any {
 	switch verb {
 	case 'd':
@@ -67,7 +67,8 @@ func (m Message) Verbs() []byte {
 	return verbs
 }
 
-// splitFormat returns the verbs of a format and the literal text around them. There is one more literal than there are verbs.
+// splitFormat returns the verbs of a format and the literal text around them. There is always one more literal than
+// there are verbs.
 func splitFormat(format string) (literals []string, verbs []byte) {
 	literal := ""
 	for {
@@ -85,7 +86,8 @@ func splitFormat(format string) (literals []string, verbs []byte) {
 	}
 }
 
-// Errorf is like fmt.Errorf without %w. The error keeps its format and arguments when it is an argument of another message.
+// Errorf is like fmt.Errorf but does not support %w. The error keeps its format and arguments when it is used as an
+// argument of another message.
 func Errorf(format string, args ...any) error {
 	return &formatError{fmt.Sprintf(format, args...), New(format, args...)}
 }

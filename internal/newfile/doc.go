@@ -1,3 +1,3 @@
-// Package newfile writes files that appear under their name once they are complete and on disk. It never leaves a partial file there, and
-// never replaces an older file before that.
+// Package newfile writes files atomically. A file appears at its path only once it is complete and synced to disk, so
+// the path never holds a partial file and an existing file is not replaced until then.
 package newfile

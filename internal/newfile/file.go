@@ -6,14 +6,15 @@ import (
 	"path/filepath"
 )
 
-// File is a file that is being written.
+// File is a file that is being written under a temporary name.
 type File struct {
 	*os.File
 	path string
 	done bool
 }
 
-// Create begins a file that only its owner can read. Until it is closed, it has a name that ends in .partial, in the same directory.
+// Create creates a file that only its owner can read. Until it is closed, the file has a temporary name that ends in
+// .partial, in the same directory as path.
 func Create(path string) (*File, error) {
 	f, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*.partial") // mode 0600
 	if err != nil {
@@ -22,7 +23,7 @@ func Create(path string) (*File, error) {
 	return &File{File: f, path: path}, nil
 }
 
-// Close gives the file its name.
+// Close syncs the file and renames it to its final path.
 func (f *File) Close() error {
 	if f.done {
 		return os.ErrClosed
@@ -39,7 +40,7 @@ func (f *File) Close() error {
 	return syncDirectory(filepath.Dir(f.path))
 }
 
-// Abort leaves nothing of the file. After Close it does nothing.
+// Abort closes and removes the temporary file. It does nothing after Close.
 func (f *File) Abort() {
 	if !f.done {
 		f.done = true
@@ -48,7 +49,7 @@ func (f *File) Abort() {
 	}
 }
 
-// syncDirectory makes a new name survive a power loss.
+// syncDirectory syncs a directory, so that a rename in it survives a power loss.
 func syncDirectory(path string) error {
 	d, err := os.Open(path)
 	if err != nil {

@@ -1,4 +1,4 @@
-// Package pause waits between two tries. It never waits longer than its context lasts.
+// Package pause provides a sleep that ends early when its context is done, for use between retries.
 package pause
 
 import (
@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// For waits for a duration. It returns the error of the context if that ends first.
+// For sleeps for d. If ctx is done first, it returns the context's error.
 func For(ctx context.Context, d time.Duration) error {
 	select {
 	case <-time.After(d):

@@ -1,3 +1,3 @@
-// Package release has the version and commit of the binary.
-// It never asks the machine on which the binary runs: both are set at build time.
+// Package release reports the version and commit of the binary. Both are set at build time and do not depend on the
+// machine that runs the binary.
 package release

@@ -7,18 +7,21 @@ import (
 	"strings"
 )
 
-// number is the release, or the next release with -dev.
+// number is the version of the current release or, between releases, the next version with the suffix -dev.
 const number = "v0.14"
 
-// commit is set by the linker: make knows the commit even if the go command's VCS stamping is off.
+// commit is set by the Makefile through a linker flag, so that it is known even if the go command's VCS stamping is
+// off.
 var commit string
 
-// archived is the commit that git archive wrote into the source. In a working copy it is a placeholder.
+// archived is the commit hash that git archive substituted into archive.txt. In a working copy, it is the unexpanded
+// placeholder.
 //
 //go:embed archive.txt
 var archived string
 
-// Version returns the release, "v0.3", or what precedes it, with the commit: "v0.3-dev+0123456789ab".
+// Version returns the version, such as "v0.3". For a development build it includes the commit, as in
+// "v0.3-dev+0123456789ab".
 func Version() string { return formatVersion(number, Commit()) }
 
 func formatVersion(number, commit string) string {
@@ -34,7 +37,8 @@ func Commit() string {
 	return resolveCommit(commit, archived, info)
 }
 
-// resolveCommit trusts the go command last, because it uses any repository above the source directory.
+// resolveCommit returns the first available commit from the linker, git archive or the go command. The go command comes
+// last, because it may pick up an unrelated repository above the source directory.
 func resolveCommit(linked, archived string, info *debug.BuildInfo) string {
 	if linked != "" {
 		return linked
@@ -52,7 +56,7 @@ func resolveCommit(linked, archived string, info *debug.BuildInfo) string {
 	return ""
 }
 
-// LongVersion is the output of --version: everything that a bug report needs.
+// LongVersion returns the output of --version, which has the build details needed for a bug report.
 func LongVersion() string {
 	hash := Commit()
 	if hash == "" {

@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// The number in the source is the one that CHANGELOG.md is written for; what is under "Next" is not released.
+// The version in the source matches the first heading of CHANGELOG.md. If that heading is "Next", it must be a new -dev
+// version.
 func TestNumber_matchesChangelog(t *testing.T) {
 	text, err := os.ReadFile("../../CHANGELOG.md")
 	if err != nil {

@@ -29,11 +29,11 @@ var (
 	ErrExpired          = errors.New("it has expired or is not yet valid")
 )
 
-// Authorities is the content of a CA file: the CAs of one cluster, and the revoked certificates. The file is trusted as a whole, so a revocation
-// counts whichever CA signed it, and never expires.
+// Authorities is the content of a CA file, which holds the CAs of one cluster and their revocation lists. The file is
+// trusted as a whole, so a revocation applies regardless of which CA signed it, and never expires.
 type Authorities struct {
 	Identity     Identity
-	certificates []*x509.Certificate // the one that signs new certificates first
+	certificates []*x509.Certificate // the first CA signs new certificates
 	revocations  []*x509.RevocationList
 }
 
@@ -46,7 +46,7 @@ func LoadAuthorities(path string) (*Authorities, error) {
 	return ParseAuthorities(raw)
 }
 
-// ParseAuthorities reads a CA file.
+// ParseAuthorities parses the content of a CA file.
 func ParseAuthorities(raw []byte) (*Authorities, error) {
 	a := new(Authorities)
 	for block, rest := pem.Decode(raw); block != nil; block, rest = pem.Decode(rest) {
@@ -84,7 +84,7 @@ func (a *Authorities) add(block *pem.Block) error {
 	return nil
 }
 
-// Encode writes the CA file.
+// Encode returns the content of the CA file.
 func (a *Authorities) Encode() (raw []byte) {
 	for _, certificate := range a.certificates {
 		raw = append(raw, pem.EncodeToMemory(&pem.Block{Type: blockCertificate, Bytes: certificate.Raw})...)
@@ -95,10 +95,10 @@ func (a *Authorities) Encode() (raw []byte) {
 	return raw
 }
 
-// NewestID returns the id of the authority that signs new certificates.
+// NewestID returns the ID of the CA that signs new certificates.
 func (a *Authorities) NewestID() string { return authorityID(a.certificates[0]) }
 
-// IssuerID returns the id of the authority that signed a certificate, or "" if it is none of these.
+// IssuerID returns the ID of the CA that signed a certificate, or "" if that CA is not in a.
 func (a *Authorities) IssuerID(leaf *x509.Certificate) string {
 	for _, certificate := range a.certificates {
 		if leaf.CheckSignatureFrom(certificate) == nil {
@@ -108,20 +108,22 @@ func (a *Authorities) IssuerID(leaf *x509.Certificate) string {
 	return ""
 }
 
-// authorityID is the start of the certificate's SHA-256 fingerprint. Names do not help: all CAs of a region have the same.
+// authorityID returns a prefix of the certificate's SHA-256 fingerprint. The subject cannot be used as an ID, because
+// all CAs of a region have the same one.
 func authorityID(certificate *x509.Certificate) string {
 	sum := sha256.Sum256(certificate.Raw)
 	return hex.EncodeToString(sum[:8])
 }
 
-// DropOlder keeps only the authority that signs new certificates, and returns the number of dropped ones.
+// DropOlder removes all CAs except the one that signs new certificates, and returns the number removed.
 func (a *Authorities) DropOlder() int {
 	older := len(a.certificates) - 1
 	a.certificates = a.certificates[:1]
 	return older
 }
 
-// Revoke adds a revocation of a node's certificate, signed with the newest authority's key, and returns the node's identity.
+// Revoke revokes a node's certificate and returns the node's identity. key must be the private key of the newest CA,
+// which signs the revocation.
 func (a *Authorities) Revoke(key Secret, certPEM []byte, now time.Time) (Identity, error) {
 	signer, err := tls.X509KeyPair(a.Encode(), []byte(key.Reveal()))
 	if err != nil {
@@ -155,7 +157,8 @@ func (a *Authorities) isRevoked(leaf *x509.Certificate) bool {
 	})
 }
 
-// claimedIdentity returns which node of the cluster a certificate claims to be.
+// claimedIdentity returns the unverified node identity in a certificate. It returns an error if the identity belongs to
+// another cluster.
 func (a *Authorities) claimedIdentity(leaf *x509.Certificate) (Identity, error) {
 	node, err := CertificateIdentity(leaf)
 	if err == nil && !node.SameCluster(a.Identity) {
@@ -164,14 +167,14 @@ func (a *Authorities) claimedIdentity(leaf *x509.Certificate) (Identity, error) 
 	return node, err
 }
 
-// CheckTrusted returns an error if a certificate that was accepted before is no longer trusted.
+// CheckTrusted returns an error if a previously accepted certificate is no longer trusted.
 func (a *Authorities) CheckTrusted(leaf *x509.Certificate) error {
 	_, err := a.verify(leaf, x509.ExtKeyUsageAny, time.Now())
 	return err
 }
 
-// verify checks a node's certificate as of a time. The identity comes first, because "region eu, want us" tells an operator more than
-// "unknown authority"; then the chain, without which the identity would be a mere claim.
+// verify checks a node's certificate at the given time. It checks the identity first, because "region eu, want us" is
+// more useful to an operator than "unknown authority". It then verifies the chain, which proves the identity.
 func (a *Authorities) verify(leaf *x509.Certificate, usage x509.ExtKeyUsage, at time.Time) (Identity, error) {
 	node, err := a.claimedIdentity(leaf)
 	if err != nil {
@@ -190,7 +193,8 @@ func (a *Authorities) verify(leaf *x509.Certificate, usage x509.ExtKeyUsage, at 
 	return node, nil
 }
 
-// translateChainError replaces the errors of package x509 that operators meet with ones that callers can explain.
+// translateChainError replaces common x509 verification errors with this package's errors, for which callers can give
+// advice.
 func translateChainError(leaf *x509.Certificate, err error) error {
 	if _, ok := errors.AsType[x509.UnknownAuthorityError](err); ok {
 		return ErrUnknownAuthority

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// caFileWithRevoked returns a region's CA file in which certificates are revoked.
+// caFileWithRevoked returns the region's CA file with the given certificates revoked.
 func (r region) caFileWithRevoked(t testing.TB, certificates ...[]byte) []byte {
 	t.Helper()
 	a, err := ParseAuthorities(r.cert)

@@ -15,58 +15,61 @@ import (
 )
 
 const (
-	boxFormat    = 1 // first byte of what Box.Seal makes
-	streamFormat = 2 // first byte of what a stream writer makes
+	boxFormat    = 1 // first byte of the output of Box.Seal
+	streamFormat = 2 // first byte of a sealed stream
 
 	saltSize   = 32
 	nonceSize  = 12
 	tagSize    = 16
 	headerSize = 1 + len(keyID{}) + saltSize
 
-	// Overhead is how many bytes Box.Seal adds to a plaintext.
+	// Overhead is the number of bytes that Box.Seal adds to a plaintext.
 	Overhead = headerSize + nonceSize + tagSize
 
-	// messagesPerSalt is how many messages share a salt, and so a key. Random 96-bit nonces under one key then collide with
-	// a probability of 2^-49; a salt costs 32 random bytes and a derivation, a few microseconds.
+	// messagesPerSalt is the number of messages that share a salt, and therefore a key. At this limit, random 96-bit
+	// nonces collide with a probability of 2^-49. A new salt costs 32 random bytes and a key derivation, which takes a
+	// few microseconds.
 	messagesPerSalt = 1 << 24
 
-	// maxOpeners bounds the derived keys that a Box remembers for opening. Each is about 1 KB.
+	// maxOpeners limits the number of derived keys that a Box caches for decryption. Each takes about 1 KB.
 	maxOpeners = 256
 )
 
-// header is format, key id and salt: all that is needed to derive the key of a message or stream.
+// header holds the format, key ID and salt, which are needed to derive the key of a message or stream.
 type header [headerSize]byte
 
-// Box encrypts and authenticates bytes for one purpose and identity (AES-256-GCM). What one Box seals, another opens only
-// if it has the same purpose and identity and a ring that holds the key. Safe for concurrent use. A Box lives as long as
-// its owner: it draws a random salt when it is made, and remembers the keys it derived. It follows Keyring.Replace.
+// Box encrypts and authenticates data with AES-256-GCM for one purpose and identity. Another Box can open the data only
+// if it has the same purpose and identity, and its key ring contains the key.
+//
+// A Box is safe for concurrent use and should be long-lived, because it generates a random salt when it is created and
+// caches derived keys. It picks up new keys after Keyring.Replace.
 type Box struct {
-	roots   *atomic.Pointer[rootKeys] // of the ring
+	roots   *atomic.Pointer[rootKeys] // shared with the Keyring
 	info    string                    // purpose and identity
 	limit   int64                     // messages per salt
 	derived atomic.Pointer[boxKeys]
 }
 
-// boxKeys is everything that a Box has derived from one set of root keys. It is replaced as a whole, so that a key
-// that has left the ring does not live on in the cache.
+// boxKeys holds all keys that a Box has derived from one set of root keys. It is replaced as a whole, so that a key
+// that is removed from the key ring does not stay in the cache.
 type boxKeys struct {
 	from    *rootKeys
 	keys    map[keyID][]byte
 	sealing atomic.Pointer[sealer]
 
 	mu      sync.RWMutex
-	openers map[header]cipher.AEAD // keys of messages that were authentic; guarded by mu
+	openers map[header]cipher.AEAD // ciphers of messages that passed authentication; guarded by mu
 }
 
-// sealer is the key under one salt.
+// sealer is the cipher for one salt, with a count of its uses.
 type sealer struct {
 	header header
 	aead   cipher.AEAD
 	used   atomic.Int64
 }
 
-// Box returns a Box for a purpose ("log", "cookie", "snapshot") and an identity, such as cluster and region: both go
-// into the derived key.
+// Box returns a Box for a purpose, such as "log", "cookie" or "snapshot", and an identity, such as the cluster and
+// region. Both are inputs to the key derivation.
 func (k *Keyring) Box(purpose string, aad ...string) *Box {
 	info := string(joinParts(append([]string{"domicile box", purpose}, aad...)...))
 	b := &Box{roots: k.roots, info: info, limit: messagesPerSalt}
@@ -74,7 +77,7 @@ func (k *Keyring) Box(purpose string, aad ...string) *Box {
 	return b
 }
 
-// currentKeys returns the keys that belong to the ring's current root keys. It takes no lock.
+// currentKeys returns the keys derived from the key ring's current root keys. It does not take a lock.
 func (b *Box) currentKeys() *boxKeys {
 	if k := b.derived.Load(); k.from == b.roots.Load() {
 		return k
@@ -82,7 +85,8 @@ func (b *Box) currentKeys() *boxKeys {
 	return b.rederive()
 }
 
-// rederive may race with itself. If a stale result is stored last, the next call of current replaces it.
+// rederive derives the Box's keys from the current root keys. Concurrent calls may race, but if a stale result is
+// stored last, the next call to currentKeys replaces it.
 func (b *Box) rederive() *boxKeys {
 	roots := b.roots.Load()
 	k := &boxKeys{from: roots, keys: make(map[keyID][]byte, len(roots.keys)), openers: map[header]cipher.AEAD{}}
@@ -94,8 +98,9 @@ func (b *Box) rederive() *boxKeys {
 	return k
 }
 
-// Seal appends the sealed plaintext to dst and returns the longer slice. It allocates only if dst lacks room for
-// len(plaintext) + Overhead bytes. aad is not stored: Open must be given the same. dst and plaintext must not overlap.
+// Seal encrypts plaintext, appends the result to dst and returns the extended slice. It allocates only if dst has no
+// room for len(plaintext) + Overhead more bytes. aad is not stored, so the same value must be passed to Open. dst and
+// plaintext must not overlap.
 func (b *Box) Seal(dst, plaintext, aad []byte) []byte {
 	k := b.currentKeys()
 	s := k.sealing.Load()
@@ -109,9 +114,10 @@ func (b *Box) Seal(dst, plaintext, aad []byte) []byte {
 	return s.aead.Seal(dst[:len(dst)+nonceSize], nonce, plaintext, aad)
 }
 
-// SealDeterministic is a deterministic Seal, for values that must be identical on every node: the same plaintext and aad give the same bytes
-// under the same active key, so an observer can tell whether two messages are equal. The salt is derived from the message, which
-// therefore has its own key and needs no nonce. It costs two derivations.
+// SealDeterministic is like Seal but deterministic, for values that must be identical on every node. The same plaintext
+// and aad produce the same output under the same active key, so an observer can tell whether two messages are equal.
+// The salt is derived from the message, so each message has its own key and needs no random nonce. Each call costs two
+// key derivations.
 func (b *Box) SealDeterministic(dst, plaintext, aad []byte) []byte {
 	info := joinParts("domicile salt", string(aad), string(plaintext))
 	k := b.currentKeys()
@@ -120,8 +126,8 @@ func (b *Box) SealDeterministic(dst, plaintext, aad []byte) []byte {
 	return s.aead.Seal(append(append(dst, s.header[:]...), nonce[:]...), nonce[:], plaintext, aad)
 }
 
-// Open appends the plaintext to dst and returns the longer slice. Errors: ErrUnknownKey, ErrNotAuthentic. dst and sealed
-// must not overlap.
+// Open decrypts sealed, appends the plaintext to dst and returns the extended slice. It returns ErrUnknownKey or
+// ErrNotAuthentic if the data cannot be decrypted. dst and sealed must not overlap.
 func (b *Box) Open(dst, sealed, aad []byte) ([]byte, error) {
 	id, head, rest, err := splitHeader(sealed, boxFormat)
 	if err != nil {
@@ -150,13 +156,14 @@ func (b *Box) Open(dst, sealed, aad []byte) ([]byte, error) {
 	return plaintext, nil
 }
 
-// Format hides the keys, for every verb.
+// Format prints a placeholder for every verb, so that the keys are never printed.
 func (b *Box) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, "[box]") }
 
-// LogValue hides the keys.
+// LogValue returns a placeholder, so that the keys are never logged.
 func (b *Box) LogValue() slog.Value { return slog.StringValue("[box]") }
 
-// renewSealer replaces an exhausted sealer. If several callers race, one wins and the others use its salt.
+// renewSealer replaces a sealer that has reached its limit. If several callers race, one wins and the others use the
+// winner's sealer.
 func (k *boxKeys) renewSealer(exhausted *sealer) *sealer {
 	fresh := k.newSealer(boxFormat)
 	if k.sealing.CompareAndSwap(exhausted, fresh) {
@@ -187,7 +194,8 @@ func (k *boxKeys) newSealerWithSalt(format byte, salt []byte) *sealer {
 	return s
 }
 
-// deriveCipher makes the cipher for a header. The whole header enters the derivation, so none of it can be altered.
+// deriveCipher returns the cipher for a header. The whole header is an input to the key derivation, so any change to it
+// is detected.
 func (k *boxKeys) deriveCipher(id keyID, head header) (cipher.AEAD, error) {
 	key, ok := k.keys[id]
 	if !ok {
@@ -204,7 +212,8 @@ func (k *boxKeys) deriveCipher(id keyID, head header) (cipher.AEAD, error) {
 	return cipher.NewGCM(block)
 }
 
-// cacheOpener caches a derived key only after its message was authenticated, so that forged salts cannot evict good keys.
+// cacheOpener caches a derived cipher. It must be called only after a message has been authenticated, so that forged
+// salts cannot evict valid entries.
 func (k *boxKeys) cacheOpener(head header, aead cipher.AEAD) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -212,12 +221,12 @@ func (k *boxKeys) cacheOpener(head header, aead cipher.AEAD) {
 		if len(k.openers) < maxOpeners {
 			break
 		}
-		delete(k.openers, old) // map order is random enough: a key that is missed is derived again
+		delete(k.openers, old) // evict an arbitrary entry; it is derived again if needed
 	}
 	k.openers[head] = aead
 }
 
-// splitHeader takes sealed data apart without any key.
+// splitHeader splits sealed data into its header and the rest. It does not need a key.
 func splitHeader(sealed []byte, format byte) (id keyID, head header, rest []byte, err error) {
 	if len(sealed) < headerSize {
 		return id, head, nil, fmt.Errorf("%w: too short", ErrNotAuthentic)

@@ -10,7 +10,7 @@ import (
 func TestBox_roundTrip(t *testing.T) {
 	ring := GenerateKeyring()
 	box := ring.Box("log", "us", "c1")
-	other := ring.Box("log", "us", "c1") // as after a restart
+	other := ring.Box("log", "us", "c1") // simulates a restart
 	prefix := []byte("prefix")
 	for _, size := range []int{0, 1, 15, 16, 17, 1024, 128 << 10} {
 		plain := bytes.Repeat([]byte{7}, size)
@@ -85,7 +85,7 @@ func TestBox_changesSalt(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	// A few messages may share a fresh salt beyond the limit while callers race to replace it; never many.
+	// A salt may be used slightly more often than the limit while concurrent callers race to replace it.
 	for _, n := range salts {
 		if n > int(box.limit)+4 {
 			t.Errorf("%d messages under one salt, want at most %d", n, box.limit)
@@ -133,7 +133,7 @@ func FuzzBoxOpen(f *testing.F) {
 	f.Add([]byte{boxFormat})
 	f.Add(make([]byte, Overhead))
 	f.Fuzz(func(t *testing.T, sealed []byte) {
-		// The keys are new in every process, so whatever opens here was forged, unless it is the first seed.
+		// Each process generates new keys, so any input that opens, other than the first seed, is a forgery.
 		got, err := box.Open(nil, sealed, nil)
 		if err == nil && string(got) != "cookie" {
 			t.Fatalf("opened a forgery: %q", got)
@@ -197,7 +197,7 @@ func TestBox_SealSame(t *testing.T) {
 	if !bytes.Equal(sealed, other.SealDeterministic(nil, []byte("ab"), []byte("c"))) {
 		t.Error("two nodes seal it differently")
 	}
-	const headerLen = 1 + 4 + 32 // the key follows from it, and the nonce is always the same
+	const headerLen = 1 + 4 + 32 // the header determines the key, and the nonce is constant
 	for name, variant := range map[string][]byte{
 		"plaintext": one.SealDeterministic(nil, []byte("ax"), []byte("c")), "aad": one.SealDeterministic(nil, []byte("ab"), []byte("x")),
 		"border": one.SealDeterministic(nil, []byte("b"), []byte("ca")), "purpose": ring.Box("other").SealDeterministic(nil, []byte("ab"), []byte("c")),

@@ -1,16 +1,19 @@
-// Package seal keeps secrets secret: it makes randomness, ids, keys, tokens and node certificates, hides secrets from
-// everything that prints, and encrypts what is stored so that it opens only where it was sealed.
+// Package seal protects secrets. It generates random values, IDs, keys, tokens and node certificates, and keeps secrets
+// out of printed output. It also encrypts stored data so that the data can be decrypted only in the context in which it
+// was sealed.
 //
-// It never decides who may see a secret, never talks to the network, and never writes a file.
+// The package never decides who may see a secret, never uses the network, and never writes files.
 //
-// The parts, from the smallest to the largest:
+// Its main parts are:
 //
-//   - Secret hides a text from logs, errors and JSON; Sealed is its encrypted form; the two types never mix.
+//   - Secret hides a string from logs, errors and JSON. Sealed is its encrypted form, and is a separate type so that
+//     the two cannot be confused.
 //   - NewID, NewRequestID and RandomText are the product's only source of randomness.
-//   - MintToken makes the tokens that we issue; only their HashToken is ever stored.
-//   - Keyring holds a region's root keys. Seal and Open bind a secret to its Place, down to the field.
-//   - Box seals bytes for one purpose (log entries, cookies) and streams (snapshots, backups).
-//   - NewAuthority and IssueNode make the certificates of a region's nodes; PeerTLS uses them and refuses other regions.
+//   - MintToken creates the tokens that Domicile issues. Only the result of HashToken is stored.
+//   - Keyring holds a region's root keys. Seal and Open bind a secret to the record and field in which it is stored.
+//   - Box encrypts messages (log entries, cookies) and streams (snapshots, backups) for a single purpose.
+//   - NewAuthority and IssueNode create the certificates of a region's nodes. PeerTLS uses them and rejects nodes of
+//     other regions.
 //
-// DESIGN.md explains the formats, the invariants and what happens when something fails.
+// DESIGN.md explains the formats, the invariants and the failure modes.
 package seal

@@ -8,17 +8,19 @@ import (
 	"errors"
 )
 
-// ErrPublicKey says that a text is not the public key of a cluster.
+// ErrPublicKey is returned if a string is not a valid public key of a cluster.
 var ErrPublicKey = errors.New("not the public key of a cluster")
 
-// PublicKey returns the X25519 key with which other clusters encrypt for this one. It follows from the active root key.
+// PublicKey returns the X25519 public key that other clusters use to encrypt data for this cluster. It is derived from
+// the active root key.
 func (k *Keyring) PublicKey(id Identity) string {
 	roots := k.roots.Load()
 	return encodePublicKey(deriveExchangeKey(roots.keys[roots.active], id))
 }
 
-// SharedBox returns the Box that this cluster shares with one other; a person who carries messages between them cannot open it. own is a
-// PublicKey of this cluster, which may be from before a rotation. Errors: ErrUnknownKey, ErrPublicKey.
+// SharedBox returns a Box that only this cluster and the cluster with the public key other can open, so whoever carries
+// messages between them cannot read them. own is a public key of this cluster, possibly from before a rotation.
+// SharedBox returns ErrUnknownKey if own matches no root key, and ErrPublicKey if other is invalid.
 func (k *Keyring) SharedBox(id Identity, own, other string) (*Box, error) {
 	raw, decodeErr := base64.RawURLEncoding.Strict().DecodeString(other)
 	public, err := ecdh.X25519().NewPublicKey(raw)
@@ -47,7 +49,7 @@ func (k *Keyring) SharedBox(id Identity, own, other string) (*Box, error) {
 func deriveExchangeKey(root [keySize]byte, id Identity) *ecdh.PrivateKey {
 	key, err := ecdh.X25519().NewPrivateKey(expand(root[:], string(joinParts("domicile exchange", id.Region, id.Cluster)), keySize))
 	if err != nil {
-		panic(err) // any 32 bytes are a key
+		panic(err) // any 32 bytes are a valid key
 	}
 	return key
 }

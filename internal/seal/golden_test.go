@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// Every later release must open data that an earlier one sealed. These bytes never change; a new format gets a new number and new bytes
-// beside these.
+// Every release must be able to open data that was sealed by an earlier one. Never change these values. A new format
+// gets a new version number and its own golden values.
 const (
 	goldenRing = `{
   "active": "10ad03b8",

@@ -19,34 +19,37 @@ import (
 )
 
 const (
-	keySize = 32 // bytes of a root key, and of every key derived from it
+	keySize = 32 // size in bytes of root keys and derived keys
 
-	// maxKeys bounds a key ring: one rotation a month for eight years.
+	// maxKeys limits the size of a key ring. It allows for eight years of monthly rotations.
 	maxKeys = 100
 )
 
 var (
-	// ErrUnknownKey says that the data was sealed with a key that this ring does not hold. The message names the key id.
+	// ErrUnknownKey is returned if data was sealed with a key that is not in the key ring. The error message includes
+	// the key ID.
 	ErrUnknownKey = errors.New("sealed with an unknown key")
 
-	// ErrNotAuthentic says that the data does not open here: it was altered, cut, or sealed for another place.
+	// ErrNotAuthentic is returned if data was modified or truncated, or was sealed for a different context.
 	ErrNotAuthentic = errors.New("sealed data is not authentic")
 )
 
-// keyID names a root key in everything sealed with it. It is derived from the key, so a damaged or mixed-up key file is
-// noticed when it is read, not when the data no longer opens.
+// keyID identifies a root key in the data sealed with it. It is derived from the key, so a corrupt or mixed-up key file
+// is detected when it is loaded, instead of when decryption fails.
 type keyID [4]byte
 
 func (id keyID) String() string { return hex.EncodeToString(id[:]) }
 
-// Keyring holds the root keys of a region: one active key that seals, and older ones that still open. Only Replace
-// changes it. It is safe for concurrent use. No root key ever encrypts anything itself: each purpose has its own derived key.
+// Keyring holds the root keys of a region: one active key for sealing, and other keys that can still open data. Root
+// keys are never used for encryption directly. Each purpose has its own derived key.
+//
+// A Keyring is safe for concurrent use. Only Replace modifies it.
 type Keyring struct {
 	roots *atomic.Pointer[rootKeys] // shared with every Box of the ring
 	rows  *Box                      // seals Secrets; see Seal
 }
 
-// rootKeys is the content of a Keyring at one time. It is immutable.
+// rootKeys is an immutable snapshot of the keys in a Keyring.
 type rootKeys struct {
 	active keyID
 	keys   map[keyID][keySize]byte
@@ -58,30 +61,30 @@ type keyringFile struct {
 	Keys   map[string]string `json:"keys"`
 }
 
-// GenerateKeyring makes a ring of one random key.
+// GenerateKeyring returns a key ring with one random key.
 func GenerateKeyring() *Keyring { return addActiveKey(map[keyID][keySize]byte{}) }
 
-// Replace gives k the keys of next. Every Box of k uses them from its next call on; a stream that has begun keeps its key.
-// The caller must make sure that nothing still needs a key that next lacks.
+// Replace replaces the keys of k with those of next. Every Box of k uses the new keys from its next call, but a stream
+// in progress keeps its key. The caller must ensure that no key that is missing from next is still needed.
 func (k *Keyring) Replace(next *Keyring) { k.roots.Store(next.roots.Load()) }
 
-// Clone returns a ring with the current keys of k. It does not follow a later Replace of k.
+// Clone returns a key ring with the current keys of k. It is not affected by later calls to k.Replace.
 func (k *Keyring) Clone() *Keyring {
 	roots := k.roots.Load()
 	return newKeyring(roots.active, roots.keys)
 }
 
-// Equal reports whether two rings have the same keys, and the same active one.
+// Equal reports whether two key rings have the same keys and the same active key.
 func (k *Keyring) Equal(other *Keyring) bool {
 	a, b := k.roots.Load(), other.roots.Load()
 	return a.active == b.active && maps.Equal(a.keys, b.keys)
 }
 
-// Rotate returns a ring with a new active key and all keys of k. Distribute the new ring with the old key still
-// active first (see Activate): a node that lacks a key cannot open what others seal with it.
+// Rotate returns a key ring with all keys of k and a new active key. First distribute the new key ring with the old key
+// still active (see Activate), because a node that lacks the new key cannot open what other nodes seal with it.
 func (k *Keyring) Rotate() *Keyring { return addActiveKey(maps.Clone(k.roots.Load().keys)) }
 
-// addActiveKey adds a random key to keys, and returns a ring in which it is active.
+// addActiveKey adds a random key to keys and returns a key ring in which that key is active.
 func addActiveKey(keys map[keyID][keySize]byte) *Keyring {
 	for {
 		var key [keySize]byte
@@ -95,7 +98,7 @@ func addActiveKey(keys map[keyID][keySize]byte) *Keyring {
 	}
 }
 
-// Activate returns a ring with the same keys that seals with the key of the given id.
+// Activate returns a copy of the key ring in which the key with the given ID is active.
 func (k *Keyring) Activate(id string) (*Keyring, error) {
 	keys := k.roots.Load().keys
 	for known := range keys {
@@ -106,7 +109,7 @@ func (k *Keyring) Activate(id string) (*Keyring, error) {
 	return nil, fmt.Errorf("activate key %q: not in the ring", id)
 }
 
-// WithoutKey returns a ring that lacks the key of the given id, which must not be the active one.
+// WithoutKey returns a copy of the key ring without the key with the given ID, which must not be the active key.
 func (k *Keyring) WithoutKey(id string) (*Keyring, error) {
 	roots := k.roots.Load()
 	keys := maps.Clone(roots.keys)
@@ -117,7 +120,7 @@ func (k *Keyring) WithoutKey(id string) (*Keyring, error) {
 	return newKeyring(roots.active, keys), nil
 }
 
-// IDs lists the ids of all keys.
+// IDs returns the IDs of all keys in sorted order.
 func (k *Keyring) IDs() (ids []string) {
 	for id := range k.roots.Load().keys {
 		ids = append(ids, id.String())
@@ -126,11 +129,11 @@ func (k *Keyring) IDs() (ids []string) {
 	return ids
 }
 
-// ActiveID returns the id of the key that seals, 8 hex digits.
+// ActiveID returns the ID of the active key as 8 hex digits.
 func (k *Keyring) ActiveID() string { return k.roots.Load().active.String() }
 
-// ParseKeyring reads what Encode wrote. It refuses unknown fields, anything after the object, an active key that is
-// missing, keys that are not 32 bytes of base64, and an id that does not belong to its key. Errors name ids, not keys.
+// ParseKeyring parses the output of Encode. It rejects unknown fields, trailing data, a missing active key, keys that
+// are not 32 base64-encoded bytes, and IDs that do not match their keys. Error messages contain key IDs but never keys.
 func ParseKeyring(raw []byte) (*Keyring, error) {
 	if err := textfile.CheckJSON(raw); err != nil {
 		return nil, fmt.Errorf("parse key ring: it %w", err)
@@ -139,7 +142,7 @@ func ParseKeyring(raw []byte) (*Keyring, error) {
 	decoder.DisallowUnknownFields()
 	var file keyringFile
 	if err := decoder.Decode(&file); err != nil {
-		// The decoder's own words may quote the file, so they are not passed on.
+		// The decoder's error is not wrapped, because it may quote the file.
 		return nil, errors.New("parse key ring: not the JSON object {\"active\":…,\"keys\":{…}}")
 	}
 	if len(file.Keys) > maxKeys {
@@ -165,7 +168,7 @@ func ParseKeyring(raw []byte) (*Keyring, error) {
 	return nil, fmt.Errorf("parse key ring: active key %q is not among the keys", file.Active)
 }
 
-// LoadKeyring reads a key ring file. Like ReadSecretFile it refuses a file that other users may read.
+// LoadKeyring reads a key ring file. Like ReadSecretFile, it rejects a file that other users can read.
 func LoadKeyring(path string) (*Keyring, error) {
 	raw, err := textfile.ReadPrivate(path)
 	if err != nil {
@@ -178,7 +181,8 @@ func LoadKeyring(path string) (*Keyring, error) {
 	return ring, nil
 }
 
-// Encode writes the ring as ParseKeyring reads it: the keys in clear text. Write it to a file of mode 0600, nowhere else.
+// Encode returns the key ring in the format that ParseKeyring reads. The result contains the unencrypted keys, so it
+// must only be written to a file with mode 0600.
 func (k *Keyring) Encode() []byte {
 	roots := k.roots.Load()
 	file := keyringFile{Active: roots.active.String(), Keys: make(map[string]string, len(roots.keys))}
@@ -192,14 +196,14 @@ func (k *Keyring) Encode() []byte {
 	return append(raw, '\n')
 }
 
-// Format writes only the active key's id and the number of keys, for every verb. Like LogValue it has no pointer receiver,
-// so that a copied ring hides its keys too.
+// Format prints only the active key's ID and the number of keys, for every verb. Like LogValue, it has a value
+// receiver, so that a copy of a Keyring also hides its keys.
 func (k Keyring) Format(f fmt.State, _ rune) {
 	roots := k.roots.Load()
 	fmt.Fprintf(f, "[key ring: active %s of %d]", roots.active, len(roots.keys))
 }
 
-// LogValue logs what Format writes.
+// LogValue returns the same text as Format.
 func (k Keyring) LogValue() slog.Value { return slog.StringValue(fmt.Sprint(k)) }
 
 func newKeyring(active keyID, keys map[keyID][keySize]byte) *Keyring {

@@ -17,16 +17,17 @@ import (
 // RenewAdvice is the next step for a node whose certificate is not trusted.
 const RenewAdvice = "give the node a new certificate (domicile pki node --replace) and the current ca.pem"
 
-// PeerCredentials are a node's certificate, key and authorities, with which it meets the other nodes of its region. It
-// reads the three files again at every handshake, so replacing them needs no restart. Safe for concurrent use.
+// PeerCredentials holds the certificate, private key and CAs with which a node connects to the other nodes of its
+// region. The three files are read again for every handshake, so they can be replaced without a restart.
+// PeerCredentials is safe for concurrent use.
 type PeerCredentials struct {
 	certFile, keyFile, caFile string
 
 	mu      sync.Mutex
-	current *peerFiles // guarded by mu, immutable itself
+	current *peerFiles // guarded by mu; the value it points to is immutable
 }
 
-// peerFiles is what one reading of the files gave.
+// peerFiles is the parsed content of the three files at one point in time.
 type peerFiles struct {
 	digest      [sha256.Size]byte
 	identity    Identity
@@ -34,9 +35,9 @@ type peerFiles struct {
 	authorities *Authorities
 }
 
-// PeerTLS reads a node's certificate, its private key (which other users must not be able to read) and the file of its
-// authorities: one, or two while they are being rotated. It refuses authorities of another region or cluster than the
-// certificate's, and a certificate that they did not sign or that is not valid now.
+// PeerTLS loads a node's certificate, private key and CA file. The key file must not be readable by other users. The CA
+// file holds one CA, or two during a rotation. PeerTLS returns an error if the CAs belong to a different region or
+// cluster than the certificate, if none of them signed it, or if it is not currently valid.
 func PeerTLS(certFile, keyFile, caFile string) (*PeerCredentials, error) {
 	p := &PeerCredentials{certFile: certFile, keyFile: keyFile, caFile: caFile}
 	if err := p.Refresh(); err != nil {
@@ -45,24 +46,27 @@ func PeerTLS(certFile, keyFile, caFile string) (*PeerCredentials, error) {
 	return p, nil
 }
 
-// Refresh reloads the files if they changed. If it fails, for example because they belong to another node, the credentials stay as they
-// were. Handshakes call it and ignore the error; a health check calls it to tell the operator.
+// Refresh reloads the files if they have changed. If that fails, for example because the files belong to another node,
+// the previous credentials stay in use. Handshakes also reload the files but ignore errors, so a health check calls
+// Refresh to report them to the operator.
 func (p *PeerCredentials) Refresh() error {
 	_, err := p.refresh()
 	return err
 }
 
-// Identity says who this node is. It never changes.
+// Identity returns the identity of this node, which never changes.
 func (p *PeerCredentials) Identity() Identity { return p.cachedFiles().identity }
 
 // NotAfter returns the time when the node's certificate expires.
 func (p *PeerCredentials) NotAfter() time.Time { return p.cachedFiles().pair.Leaf.NotAfter }
 
-// Certificate returns the certificate that the node presents: the same value for as long as no file changes. It reads no file.
+// Certificate returns the certificate that the node presents, without reading any file. It returns the same pointer
+// until a file changes.
 func (p *PeerCredentials) Certificate() *x509.Certificate { return p.cachedFiles().pair.Leaf }
 
-// CheckTrusted returns why the CA file on disk does not trust the certificate that the node presents, or nil. Refresh refuses such a
-// file, so this is how a node learns that it was revoked. A CA file that cannot be read proves nothing.
+// CheckTrusted returns an error if the CA file on disk does not trust the certificate that the node presents. Refresh
+// rejects such a file, so this is how a node learns that its certificate was revoked. If the CA file cannot be read or
+// belongs to another cluster, the last valid one is used.
 func (p *PeerCredentials) CheckTrusted() error {
 	files := p.latestFiles()
 	authorities, err := LoadAuthorities(p.caFile)
@@ -72,11 +76,12 @@ func (p *PeerCredentials) CheckTrusted() error {
 	return authorities.CheckTrusted(files.pair.Leaf)
 }
 
-// Authorities returns what the CA file says now: the same value for as long as no file changes. It must not be changed.
+// Authorities returns the current content of the CA file. It returns the same pointer until a file changes. The caller
+// must not modify the result.
 func (p *PeerCredentials) Authorities() *Authorities { return p.latestFiles().authorities }
 
-// ServerConfig returns a new configuration for accepting peers: TLS 1.3, both sides with certificates of this region and
-// cluster. The caller may set NextProtos.
+// ServerConfig returns a new TLS configuration for accepting connections from peers. It requires TLS 1.3, and
+// certificates of this region and cluster on both sides. The caller may set NextProtos.
 func (p *PeerCredentials) ServerConfig() *tls.Config {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13,
@@ -92,17 +97,18 @@ func (p *PeerCredentials) ServerConfig() *tls.Config {
 	}
 }
 
-// ClientConfig returns a new configuration for calling peers, the counterpart of ServerConfig. If node is not "", the
-// other side must be that node. Host names are not compared: the identity in the certificate is what counts, and nodes
-// move between addresses. The caller may set NextProtos.
+// ClientConfig returns a new TLS configuration for connecting to peers, as the counterpart of ServerConfig. If node is
+// not empty, the peer must be that node. The peer is verified by the identity in its certificate and not by its host
+// name, because a node's address can change. The caller may set NextProtos.
 func (p *PeerCredentials) ClientConfig(node string) *tls.Config {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13,
 		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
 			return &p.latestFiles().pair, nil
 		},
-		// This turns off only the standard check, which knows host names but no regions. VerifyConnection replaces it.
-		InsecureSkipVerify: true, //nolint:gosec // see VerifyConnection
+		// This disables only the standard verification, which checks host names and not regions. VerifyConnection
+		// replaces it.
+		InsecureSkipVerify: true,
 		VerifyConnection: func(cs tls.ConnectionState) error {
 			peer, err := p.latestFiles().verify(cs, x509.ExtKeyUsageServerAuth)
 			if err != nil {
@@ -116,7 +122,7 @@ func (p *PeerCredentials) ClientConfig(node string) *tls.Config {
 	}
 }
 
-// PeerIdentity says who is at the other end of a connection that was made with ServerConfig or ClientConfig.
+// PeerIdentity returns the identity of the peer on a connection that was established with ServerConfig or ClientConfig.
 func PeerIdentity(cs tls.ConnectionState) (Identity, error) {
 	if len(cs.PeerCertificates) == 0 {
 		return Identity{}, errors.New("the peer presented no certificate")
@@ -124,12 +130,12 @@ func PeerIdentity(cs tls.ConnectionState) (Identity, error) {
 	return CertificateIdentity(cs.PeerCertificates[0])
 }
 
-// Format hides the private key, for every verb.
+// Format prints a placeholder for every verb, so that the private key is never printed.
 func (p *PeerCredentials) Format(f fmt.State, _ rune) {
 	_, _ = io.WriteString(f, "[peer credentials]")
 }
 
-// LogValue hides the private key.
+// LogValue returns a placeholder, so that the private key is never logged.
 func (p *PeerCredentials) LogValue() slog.Value { return slog.StringValue("[peer credentials]") }
 
 func (p *PeerCredentials) cachedFiles() *peerFiles {
@@ -138,10 +144,10 @@ func (p *PeerCredentials) cachedFiles() *peerFiles {
 	return p.current
 }
 
-// latestFiles reads the files again. A handshake costs far more than three small reads; comparing contents instead of times
-// misses no change.
+// latestFiles reloads the files and returns their content. Three small reads cost far less than a handshake, and
+// comparing content instead of modification times never misses a change.
 func (p *PeerCredentials) latestFiles() *peerFiles {
-	files, _ := p.refresh() // on failure the old ones stay in use; Refresh reports it
+	files, _ := p.refresh() // on failure, keep the previous files; Refresh reports the error
 	return files
 }
 
@@ -160,7 +166,7 @@ func (p *PeerCredentials) refresh() (*peerFiles, error) {
 	return fresh, nil
 }
 
-// readFiles returns the files' present content, or old if that is still the same.
+// readFiles returns the current content of the files, or old if they have not changed.
 func (p *PeerCredentials) readFiles(old *peerFiles) (*peerFiles, error) {
 	certPEM, err := textfile.Read(p.certFile)
 	if err != nil {
@@ -213,7 +219,7 @@ func newPeerFiles(certPEM, keyPEM, caPEM []byte) (*peerFiles, error) {
 	return &peerFiles{identity: identity, pair: pair, authorities: authorities}, nil
 }
 
-// verify checks the other side.
+// verify checks the peer's certificate and returns its identity.
 func (f *peerFiles) verify(cs tls.ConnectionState, usage x509.ExtKeyUsage) (Identity, error) {
 	if _, err := PeerIdentity(cs); err != nil {
 		return Identity{}, err

@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// newPeer writes a node's three files and loads them.
+// newPeer writes a node's certificate, key and CA files to dir and loads them.
 func newPeer(t testing.TB, dir string, r region, node string) *PeerCredentials {
 	t.Helper()
 	cert, key := r.issue(t, node, time.Now(), time.Hour)
@@ -38,7 +38,8 @@ func loadPeer(dir string) (*PeerCredentials, error) {
 	return PeerTLS(filepath.Join(dir, "cert"), filepath.Join(dir, "key"), filepath.Join(dir, "ca"))
 }
 
-// handshake lets client call server over loopback and exchange a byte both ways. It returns what each side says.
+// handshake connects a TLS client to a server over loopback and sends one byte in each direction. It returns the
+// connection state and error of each side.
 func handshake(t *testing.T, server, client *tls.Config) (serverState, clientState tls.ConnectionState, serverErr, clientErr error) {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
@@ -123,7 +124,7 @@ func TestPeerTLS_rejectsOtherClusters(t *testing.T) {
 			outsider := newPeer(t, t.TempDir(), tt.outsider, "n1")
 			own := `this node belongs to region "us", cluster "` + us.identity(t).Cluster
 
-			// The outsider calls us, and does not care who we are.
+			// The foreign node connects to our node without verifying it.
 			insecureClient := outsider.ClientConfig("")
 			insecureClient.VerifyConnection = nil
 			_, _, serverErr, clientErr := handshake(t, server.ServerConfig(), insecureClient)
@@ -132,7 +133,7 @@ func TestPeerTLS_rejectsOtherClusters(t *testing.T) {
 				t.Error("the outsider was let in")
 			}
 
-			// We call the outsider, who does not care either.
+			// Our node connects to the foreign node, which again skips verification.
 			insecureServer := outsider.ServerConfig()
 			insecureServer.VerifyConnection = nil
 			_, _, serverErr, clientErr = handshake(t, insecureServer, server.ClientConfig(""))
@@ -144,7 +145,7 @@ func TestPeerTLS_rejectsOtherClusters(t *testing.T) {
 	}
 }
 
-// An outsider can write any identity into a certificate; only the region's authority can sign it.
+// An attacker can put any identity in a certificate, but only the region's CA can sign it.
 func TestPeerTLS_rejectsForgedIdentity(t *testing.T) {
 	us := newRegion(t, "us")
 	server := newPeer(t, t.TempDir(), us, "n1")
@@ -173,7 +174,7 @@ func TestPeerTLS_rejectsUnexpectedNode(t *testing.T) {
 
 func TestPeerTLS_requiresClientCertificate(t *testing.T) {
 	server := newPeer(t, t.TempDir(), newRegion(t, "us"), "n1")
-	anonymous := &tls.Config{InsecureSkipVerify: true} //nolint:gosec // plays an outsider
+	anonymous := &tls.Config{InsecureSkipVerify: true} // a client without a certificate
 	_, _, serverErr, clientErr := handshake(t, server.ServerConfig(), anonymous)
 	if serverErr == nil || clientErr == nil {
 		t.Errorf("let in a caller without certificate: %v, %v", serverErr, clientErr)
@@ -246,7 +247,7 @@ func TestPeerTLS_reload(t *testing.T) {
 	dir := t.TempDir()
 	server := newPeer(t, dir, us, "n1")
 	client := newPeer(t, t.TempDir(), us, "n2")
-	config := server.ServerConfig() // made before the files change
+	config := server.ServerConfig() // created before the files change
 	_, state, serverErr, clientErr := handshake(t, config, client.ClientConfig("n1"))
 	if serverErr != nil || clientErr != nil {
 		t.Fatal(serverErr, clientErr)
@@ -263,7 +264,8 @@ func TestPeerTLS_reload(t *testing.T) {
 		t.Error("the new certificate is not in use")
 	}
 
-	// A half-written change, or another node's files, leave the old credentials in use, and are reported.
+	// If the files are partly updated or belong to another node, the old credentials stay in use and Refresh returns an
+	// error.
 	other, otherKey := us.issue(t, "n7", time.Now(), time.Hour)
 	for want, content := range map[string][2]string{
 		"private key": {string(cert), otherKey.Reveal()},
@@ -298,9 +300,9 @@ func TestPeerTLS_authorityRotation(t *testing.T) {
 		signer region
 		ca     []byte
 	}{
-		{dirA, "n1", old, both}, {dirB, "n2", old, both}, // 1. both trust both
-		{dirA, "n1", renewed, both}, {dirB, "n2", renewed, both}, // 2. new certificates
-		{dirA, "n1", renewed, renewed.cert}, {dirB, "n2", renewed, renewed.cert}, // 3. the old authority goes
+		{dirA, "n1", old, both}, {dirB, "n2", old, both}, // 1. both nodes trust both CAs
+		{dirA, "n1", renewed, both}, {dirB, "n2", renewed, both}, // 2. the new CA issues certificates
+		{dirA, "n1", renewed, renewed.cert}, {dirB, "n2", renewed, renewed.cert}, // 3. the old CA is removed
 	}
 	server, client := a.ServerConfig(), b.ClientConfig("n1")
 	for i, step := range steps {

@@ -16,17 +16,19 @@ import (
 )
 
 const (
-	// authorityValidity is long because a region's authority is rotated by overlap (RenewAuthority), not by expiry.
+	// authorityValidity is long because a region's CA is rotated by adding a second one (see RenewAuthority), not by
+	// letting it expire.
 	authorityValidity = 10 * 365 * 24 * time.Hour
 
-	// backdating makes a fresh certificate valid for nodes whose clocks are behind.
+	// backdating makes a new certificate valid on nodes whose clocks are behind.
 	backdating = 5 * time.Minute
 
 	identityScheme = "domicile"
 )
 
-// Identity says which node of which region and cluster a certificate belongs to. It is written into the certificate as
-// the URI domicile://{cluster}/{region}/node/{node}, or domicile://{cluster}/{region}/ca for the authority (Node is "").
+// Identity identifies the region, cluster and node that a certificate belongs to. It is stored in the certificate as
+// the URI domicile://{cluster}/{region}/node/{node}. For a CA, Node is empty and the URI is
+// domicile://{cluster}/{region}/ca.
 type Identity struct{ Region, Cluster, Node string }
 
 // String returns the URI form.
@@ -37,15 +39,15 @@ func (i Identity) SameCluster(other Identity) bool {
 	return i.Region == other.Region && i.Cluster == other.Cluster
 }
 
-// NewAuthority makes the certificate authority of a new cluster: a self-signed certificate (ECDSA P-256, ten years) that
-// carries the region and a new random cluster id, and its private key as PKCS #8. Both are PEM. A region is a label of
-// lower-case letters, digits and hyphens.
+// NewAuthority creates the CA of a new cluster. It returns a self-signed ECDSA P-256 certificate and its PKCS #8
+// private key, both in PEM. The certificate is valid for ten years, and contains the region and a new random cluster
+// ID. region must consist of lowercase letters, digits and hyphens.
 func NewAuthority(region string, now time.Time) (certPEM []byte, keyPEM Secret, err error) {
 	return newAuthority(Identity{Region: region, Cluster: NewID()}, now)
 }
 
-// RenewAuthority makes a second authority for the cluster of an existing one, with a new key. To rotate, put both
-// certificates into every node's CA file, then issue new node certificates, then drop the old authority.
+// RenewAuthority creates a second CA, with a new key, for the cluster of an existing CA. To rotate the CA, put both
+// certificates in every node's CA file, issue new node certificates, and then remove the old CA.
 func RenewAuthority(oldPEM []byte, now time.Time) (certPEM []byte, keyPEM Secret, err error) {
 	old, err := ParseAuthorities(oldPEM)
 	if err != nil {
@@ -54,10 +56,12 @@ func RenewAuthority(oldPEM []byte, now time.Time) (certPEM []byte, keyPEM Secret
 	return newAuthority(old.Identity, now)
 }
 
-// IssueNode makes a node's certificate and private key, signed by the authority whose region and cluster it takes over.
-// node is the node's name: lower-case letters, digits, hyphens and dots. hosts are the DNS names and IP addresses under
-// which ordinary TLS clients reach it; peers go by identity and need none. The certificate serves both as server and as
-// client. It is valid from five minutes before now, for validity, but not longer than the authority.
+// IssueNode creates a certificate and private key for a node. The certificate is signed by the given CA and inherits
+// its region and cluster. It can be used for both server and client authentication. It is valid from five minutes
+// before now until validity after now, or until the CA expires if that is earlier.
+//
+// node is the node's name, which consists of lowercase letters, digits, hyphens and dots. hosts lists the DNS names and
+// IP addresses at which ordinary TLS clients reach the node. Peers verify the identity instead and do not need them.
 func IssueNode(caCertPEM []byte, caKeyPEM Secret, node string, hosts []string, now time.Time, validity time.Duration) (certPEM []byte, keyPEM Secret, err error) {
 	authority, err := tls.X509KeyPair(caCertPEM, []byte(caKeyPEM.Reveal()))
 	if err != nil {
@@ -103,7 +107,7 @@ func IssueNode(caCertPEM []byte, caKeyPEM Secret, node string, hosts []string, n
 	return certPEM, keyPEM, err
 }
 
-// CertificateIdentity reads a node's identity out of its certificate. It does not check who signed it.
+// CertificateIdentity returns the node identity in a certificate. It does not verify the signature.
 func CertificateIdentity(cert *x509.Certificate) (Identity, error) {
 	identity, err := parseIdentity(cert)
 	if err != nil {
@@ -115,7 +119,7 @@ func CertificateIdentity(cert *x509.Certificate) (Identity, error) {
 	return identity, nil
 }
 
-// AuthorityIdentity reads region and cluster out of an authority's certificate; Node is "".
+// AuthorityIdentity returns the region and cluster in a CA certificate. Node is empty in the result.
 func AuthorityIdentity(cert *x509.Certificate) (Identity, error) {
 	identity, err := parseIdentity(cert)
 	if err != nil {
@@ -139,7 +143,7 @@ func newAuthority(identity Identity, now time.Time) (certPEM []byte, keyPEM Secr
 		KeyUsage:              x509.KeyUsageCertSign | x509.KeyUsageCRLSign,
 		IsCA:                  true,
 		BasicConstraintsValid: true,
-		MaxPathLenZero:        true, // signs nodes, not further authorities
+		MaxPathLenZero:        true, // may sign node certificates but not other CAs
 	}
 	key := newECKey()
 	certPEM, err = signCertificate(template, template, key, key)
@@ -166,7 +170,8 @@ func (i Identity) uri() *url.URL {
 	return &url.URL{Scheme: identityScheme, Host: i.Cluster, Path: path}
 }
 
-// parseIdentity reads the one URI of ours. It must be exactly what uri writes: no port, query, escape or second reading.
+// parseIdentity parses the identity URI, which must be the only URI in the certificate. To rule out ambiguity, it must
+// be exactly what Identity.uri produces, with no port, query or escapes.
 func parseIdentity(cert *x509.Certificate) (Identity, error) {
 	if len(cert.URIs) != 1 || cert.URIs[0].Scheme != identityScheme {
 		return Identity{}, errors.New("the certificate carries no domicile identity")
@@ -186,10 +191,12 @@ func parseIdentity(cert *x509.Certificate) (Identity, error) {
 	return identity, nil
 }
 
-// isValidLabel accepts 1 to 63 lower-case letters, digits and hyphens, no hyphen in front.
+// isValidLabel reports whether s consists of 1 to 63 lowercase letters, digits and hyphens, and does not start with a
+// hyphen.
 func isValidLabel(s string) bool { return isValidName(s) && !strings.Contains(s, ".") }
 
-// isValidName accepts 1 to 63 lower-case letters, digits, hyphens and dots, letter or digit in front.
+// isValidName reports whether s consists of 1 to 63 lowercase letters, digits, hyphens and dots, and starts with a
+// letter or digit.
 func isValidName(s string) bool {
 	if s == "" || len(s) > 63 || s[0] == '-' || s[0] == '.' {
 		return false

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// region is an authority with its key.
+// region holds the CA certificate and key of a test region.
 type region struct {
 	cert []byte
 	key  Secret
@@ -222,7 +222,7 @@ func TestSigningKey(t *testing.T) {
 	}
 }
 
-// TestSelfSignedCertificate: the certificate is the key's own, for signatures and nothing else.
+// The certificate must be self-signed with the given key and valid only for digital signatures.
 func TestSelfSignedCertificate(t *testing.T) {
 	private, err := NewSigningKey("PS256")
 	if err != nil {

@@ -10,16 +10,16 @@ import (
 	"time"
 )
 
-// crypto/rand.Read never fails: it fills the slice or crashes the process. So nothing here returns an error.
+// The functions in this file return no errors, because crypto/rand.Read either fills the slice or crashes the process.
 
-// NewID returns a random UUID, version 4 (RFC 9562): 36 characters in lower case.
+// NewID returns a random version 4 UUID (RFC 9562) as 36 lowercase characters.
 func NewID() string {
 	var id [16]byte
 	_, _ = rand.Read(id[:])
 	return formatUUID(id, 4)
 }
 
-// DeriveID returns the UUID, version 8, that the same words always make.
+// DeriveID returns a version 8 UUID that is derived deterministically from parts.
 func DeriveID(parts ...string) string {
 	sum := sha256.Sum256([]byte(strings.Join(parts, "\n")))
 	return formatUUID([16]byte(sum[:16]), 8)
@@ -39,16 +39,16 @@ func formatUUID(id [16]byte, version byte) string {
 	return string(text[:])
 }
 
-// NewRequestID returns 128 random bits that name one write across all its retries.
+// NewRequestID returns 128 random bits that identify a write across all of its retries.
 func NewRequestID() [16]byte {
 	var id [16]byte
 	_, _ = rand.Read(id[:])
 	return id
 }
 
-// RandomText returns n random bytes as base64url without padding: an OIDC state or nonce, a PKCE verifier (RFC 7636
-// wants 43 to 128 characters: n = 32 gives 43), or an id. It never begins with a hyphen: on a command line that would be a
-// flag.
+// RandomText returns n random bytes as unpadded base64url, for use as an ID, an OIDC state or nonce, or a PKCE
+// verifier. RFC 7636 requires a verifier of 43 to 128 characters, and n = 32 yields 43. The result never starts with a
+// hyphen, which would look like a flag on a command line.
 func RandomText(n int) string {
 	raw := make([]byte, n)
 	for {
@@ -59,15 +59,15 @@ func RandomText(n int) string {
 	}
 }
 
-// RandomBase32 returns n random bytes as lower-case base32 without padding, for texts that people copy and letter case may
-// not survive: a DNS record.
+// RandomBase32 returns n random bytes as unpadded lowercase base32. It is for values that are copied to places that may
+// not preserve case, such as DNS records.
 func RandomBase32(n int) string {
 	raw := make([]byte, n)
 	_, _ = rand.Read(raw)
 	return strings.ToLower(base32.StdEncoding.WithPadding(base32.NoPadding).EncodeToString(raw))
 }
 
-// Jitter returns d, up to a tenth shorter or longer, so that jobs do not run in lockstep.
+// Jitter returns d adjusted randomly by up to 10% in either direction, so that jobs do not run in lockstep.
 func Jitter(d time.Duration) time.Duration {
 	const parts = 256
 	part := time.Duration(NewRequestID()[0])

@@ -41,7 +41,7 @@ func TestReplace_updatesAllDerivedKeys(t *testing.T) {
 		t.Errorf("ring is %v and its clone %v, want %v and active key %s", ring, clone, next, first)
 	}
 
-	// This also puts the old key into the cache, where it must not outlive its removal.
+	// Opening also caches the old key. The cache entry must be dropped when the key is removed.
 	if _, err := box.Open(nil, old, nil); err != nil {
 		t.Errorf("open with the older key: %v", err)
 	}

@@ -9,15 +9,16 @@ import (
 	"log/slog"
 )
 
-// Scope says where a secret lives. A sealed secret opens only at the place it was sealed for, so a ciphertext that is
-// copied into another row, organization or region is worthless there. Organization is empty for what belongs to the
-// platform itself; all other parts are required.
+// Scope identifies where a secret is stored. A sealed secret can be opened only with the scope that it was sealed for,
+// so a ciphertext that is copied to another row, organization or region cannot be decrypted there. Organization is
+// empty for secrets of the platform itself. All other fields are required.
 type Scope struct{ Region, Cluster, Organization, Row, Field string }
 
-// Sealed is an encrypted Secret, safe to store and replicate: version, key id, salt, nonce, ciphertext, tag.
+// Sealed is an encrypted Secret that is safe to store and replicate. It consists of the format version, key ID, salt,
+// nonce, ciphertext and tag.
 type Sealed []byte
 
-// Seal encrypts a secret for one place with the active key.
+// Seal encrypts a secret with the active key and binds it to the given scope.
 func (k *Keyring) Seal(scope Scope, s Secret) (Sealed, error) {
 	if err := scope.validate(); err != nil {
 		return nil, fmt.Errorf("seal: %w", err)
@@ -25,7 +26,8 @@ func (k *Keyring) Seal(scope Scope, s Secret) (Sealed, error) {
 	return k.rows.Seal(nil, []byte(s.Reveal()), scope.associatedData()), nil
 }
 
-// Open decrypts what Seal made for the same place. Errors: ErrUnknownKey, ErrNotAuthentic.
+// Open decrypts a secret that was sealed for the same scope. It returns ErrUnknownKey if the key is not in the key
+// ring, and ErrNotAuthentic if the data was modified or sealed for another scope.
 func (k *Keyring) Open(scope Scope, s Sealed) (Secret, error) {
 	if err := scope.validate(); err != nil {
 		return Secret{}, fmt.Errorf("open: %w", err)
@@ -37,7 +39,8 @@ func (k *Keyring) Open(scope Scope, s Sealed) (Secret, error) {
 	return NewSecret(string(plaintext)), nil
 }
 
-// KeyID returns the id of the key that sealed s, or "" if s is not in our format. It finds the secrets that still need an old key.
+// KeyID returns the ID of the key that sealed s, or "" if s has no valid header. Callers use it to find secrets that
+// still depend on an old key.
 func (s Sealed) KeyID() string {
 	id, _, _, err := splitHeader(s, boxFormat)
 	if err != nil {
@@ -55,13 +58,13 @@ func (s Sealed) GoString() string { return s.String() }
 // Format writes "[sealed N bytes]" for every verb and flag.
 func (s Sealed) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, s.String()) }
 
-// LogValue logs "[sealed N bytes]".
+// LogValue returns "[sealed N bytes]".
 func (s Sealed) LogValue() slog.Value { return slog.StringValue(s.String()) }
 
-// MarshalText writes "[sealed N bytes]".
+// MarshalText returns "[sealed N bytes]".
 func (s Sealed) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 
-// MarshalJSON writes "[sealed N bytes]" as a JSON string: sealed secrets are in no answer.
+// MarshalJSON returns "[sealed N bytes]" as a JSON string, so that sealed secrets never appear in a response.
 func (s Sealed) MarshalJSON() ([]byte, error) { return json.Marshal(s.String()) }
 
 func (s Scope) validate() error {
@@ -71,12 +74,13 @@ func (s Scope) validate() error {
 	return nil
 }
 
-// associatedData is the place as associated data.
+// associatedData encodes the scope as associated data for the AEAD.
 func (s Scope) associatedData() []byte {
 	return joinParts("domicile place", s.Region, s.Cluster, s.Organization, s.Row, s.Field)
 }
 
-// joinParts writes each part after its length, so that no two lists of parts give the same bytes.
+// joinParts concatenates the parts and prefixes each with its length, so that different lists never have the same
+// encoding.
 func joinParts(parts ...string) []byte {
 	size := 0
 	for _, part := range parts {

@@ -11,19 +11,21 @@ import (
 	"domicile/internal/textfile"
 )
 
-// redacted is what every printer sees of a Secret.
+// redacted replaces the value of a Secret in all formatted output.
 const redacted = "[redacted]"
 
-// Secret is a text that must not be printed: a client secret, a token, a private key. Only Reveal shows it; fmt, slog,
-// JSON and YAML see "[redacted]". The zero value is "no secret". Secrets cannot be compared with ==; use Equal.
+// Secret is a string that must not be printed, such as a client secret, a token or a private key. Only Reveal returns
+// the value. In fmt, slog, JSON and YAML output, it appears as "[redacted]". The zero value means that there is no
+// secret. Secrets cannot be compared with ==; use Equal.
 type Secret struct {
-	_ [0]func() // makes == a compile error: it would compare addresses, and not in constant time
+	_ [0]func() // disallow ==, which would compare addresses, and not in constant time
 
-	// A pointer, because fmt skips our methods on unexported fields of other structs: it then prints an address.
+	// text is a pointer because fmt does not call the methods of a Secret that is an unexported field of another
+	// struct. In that case, fmt prints only the address.
 	text *string
 }
 
-// NewSecret hides s. An empty s gives the zero Secret.
+// NewSecret wraps s in a Secret. It returns the zero Secret if s is empty.
 func NewSecret(s string) Secret {
 	if s == "" {
 		return Secret{}
@@ -31,7 +33,8 @@ func NewSecret(s string) Secret {
 	return Secret{text: &s}
 }
 
-// Reveal returns the hidden text, "" for the zero Secret. Call it only where the text leaves the product or is sealed.
+// Reveal returns the value of the secret, or "" for the zero Secret. Call it only at the point where the value is
+// sealed or leaves the process.
 func (s Secret) Reveal() string {
 	if s.text == nil {
 		return ""
@@ -39,15 +42,15 @@ func (s Secret) Reveal() string {
 	return *s.text
 }
 
-// IsZero reports whether there is no secret.
+// IsZero reports whether the secret is empty.
 func (s Secret) IsZero() bool { return s.text == nil }
 
-// Equal compares two secrets in a time that depends only on their lengths.
+// Equal reports whether two secrets are equal. The time taken depends only on their lengths.
 func (s Secret) Equal(other Secret) bool {
 	return subtle.ConstantTimeCompare([]byte(s.Reveal()), []byte(other.Reveal())) == 1
 }
 
-// String returns "[redacted]", also for the zero Secret.
+// String returns "[redacted]", even for the zero Secret.
 func (Secret) String() string { return redacted }
 
 // GoString returns "[redacted]".
@@ -56,17 +59,17 @@ func (Secret) GoString() string { return redacted }
 // Format writes "[redacted]" for every verb and flag.
 func (Secret) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, redacted) }
 
-// LogValue logs "[redacted]".
+// LogValue returns "[redacted]".
 func (Secret) LogValue() slog.Value { return slog.StringValue(redacted) }
 
-// MarshalText writes "[redacted]".
+// MarshalText returns "[redacted]".
 func (Secret) MarshalText() ([]byte, error) { return []byte(redacted), nil }
 
-// MarshalJSON writes "[redacted]" as a JSON string.
+// MarshalJSON returns "[redacted]" as a JSON string.
 func (Secret) MarshalJSON() ([]byte, error) { return []byte(`"` + redacted + `"`), nil }
 
-// UnmarshalText lets a request body or a form carry a secret straight into this type. It refuses the redaction mark, so
-// that a masked value that a page sends back cannot overwrite the real one.
+// UnmarshalText decodes a secret from a request body or a form. It rejects the placeholder "[redacted]", so that a page
+// that submits a masked value cannot overwrite the real secret.
 func (s *Secret) UnmarshalText(text []byte) error {
 	if string(text) == redacted {
 		return errors.New("a redacted value is not a secret")
@@ -75,8 +78,9 @@ func (s *Secret) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// ReadSecretFile reads a secret of one line, such as a password, from a file; spaces around it are part of it. It refuses an empty
-// file, a large one, and one that other users of the machine may read, write or execute. Errors name the path, never the content.
+// ReadSecretFile reads a single-line secret, such as a password, from a file. Leading and trailing spaces are
+// preserved. It rejects a file that is empty, too large, or accessible to users other than its owner and group. Errors
+// include the path but never the content.
 func ReadSecretFile(path string) (Secret, error) {
 	return readSecret(path, func(text []byte) (string, error) {
 		secret := bytes.TrimRight(text, "\r\n")
@@ -87,10 +91,10 @@ func ReadSecretFile(path string) (Secret, error) {
 	})
 }
 
-// ReadTokenFile is ReadSecretFile for what has no white space around it: tokens, but not passwords.
+// ReadTokenFile is like ReadSecretFile but trims surrounding white space. Use it for tokens, not for passwords.
 func ReadTokenFile(path string) (Secret, error) { return readSecret(path, textfile.SingleLine) }
 
-// ReadKeyFile is ReadSecretFile for keys as PEM or base64, which may have several lines.
+// ReadKeyFile is like ReadSecretFile but reads a PEM or base64 key, which may span several lines.
 func ReadKeyFile(path string) (Secret, error) {
 	return readSecret(path, func(text []byte) (string, error) { return string(bytes.TrimSpace(text)), nil })
 }

@@ -16,7 +16,7 @@ import (
 
 const testSecret = "hunter2-and-more"
 
-// holder has a secret where fmt cannot call its methods: in an unexported field.
+// holder stores a Secret in an unexported field, where fmt cannot call its methods.
 type holder struct {
 	name   string
 	secret Secret
@@ -163,7 +163,7 @@ func TestReadTokenFile(t *testing.T) {
 	}
 }
 
-// TestReadTokenFile_explainsMalformedFiles: a file gives the token, or says what is wrong with it.
+// ReadTokenFile returns the token, or an error that explains what is wrong with the file.
 func TestReadTokenFile_explainsMalformedFiles(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "token")
 	for content, want := range map[string]string{
@@ -188,7 +188,7 @@ func TestReadTokenFile_explainsMalformedFiles(t *testing.T) {
 	}
 }
 
-// writeFile sets the mode exactly, whatever the umask.
+// writeFile writes a file with exactly the given mode, regardless of the umask.
 func writeFile(t *testing.T, path, content string, mode os.FileMode) {
 	t.Helper()
 	if err := os.WriteFile(path, []byte(content), 0o600); err != nil {

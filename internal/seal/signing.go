@@ -14,8 +14,9 @@ import (
 	"time"
 )
 
-// NewSigningKey makes a private key for a JWS algorithm (RFC 7518 section 3.1): "ES256" (P-256), or "RS256" or
-// "PS256" (RSA of 2048 bits). The result is PKCS #8 in PEM, ready to be sealed; ParseSigningKey reads it.
+// NewSigningKey generates a private key for a JWS algorithm (RFC 7518 section 3.1): P-256 for "ES256", and 2048-bit RSA
+// for "RS256" and "PS256". The key is returned as PEM-encoded PKCS #8, ready to be sealed. Use ParseSigningKey to parse
+// it.
 func NewSigningKey(algorithm string) (Secret, error) {
 	switch algorithm {
 	case "ES256":
@@ -30,7 +31,7 @@ func NewSigningKey(algorithm string) (Secret, error) {
 	return Secret{}, fmt.Errorf("new signing key: algorithm %q is not offered", algorithm)
 }
 
-// ParseSigningKey reads a private key in PKCS #8 PEM. Errors never quote it.
+// ParseSigningKey parses a PEM-encoded PKCS #8 private key. Errors never include key material.
 func ParseSigningKey(keyPEM Secret) (crypto.Signer, error) {
 	block, _ := pem.Decode([]byte(keyPEM.Reveal()))
 	if block == nil {
@@ -47,8 +48,8 @@ func ParseSigningKey(keyPEM Secret) (crypto.Signer, error) {
 	return signer, nil
 }
 
-// SelfSignedCertificate wraps the public part of a signing key in a self-signed certificate (RFC 5280), for providers that accept a public key in no
-// other form. It proves nothing. The result is DER.
+// SelfSignedCertificate returns a DER-encoded, self-signed certificate (RFC 5280) for a signing key. Some identity
+// providers accept a public key only in this form. The certificate is just a container and does not establish trust.
 func SelfSignedCertificate(key crypto.Signer, name string, notBefore, notAfter time.Time) ([]byte, error) {
 	template := &x509.Certificate{
 		Subject: pkix.Name{CommonName: name}, NotBefore: notBefore, NotAfter: notAfter,
@@ -65,7 +66,7 @@ func SelfSignedCertificate(key crypto.Signer, name string, notBefore, notAfter t
 func newECKey() *ecdsa.PrivateKey {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		panic(err) // only if the random source fails, which crashes on its own
+		panic(err) // only if the random source fails, which is fatal anyway
 	}
 	return key
 }

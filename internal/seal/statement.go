@@ -12,17 +12,19 @@ import (
 	"time"
 )
 
-// ErrChanged is returned for a statement whose signature does not match its text.
+// ErrChanged is returned if the signature of a statement does not match its text.
 var ErrChanged = errors.New("it was changed after it was signed")
 
-// A statement is a text that a node has signed with the key of its certificate. Its last line is the signature, so it stays one readable file.
+// signature is the last line of a statement, encoded as JSON. Appending the signature to the text keeps the statement
+// in a single readable file.
 type signature struct {
 	At          time.Time `json:"signed_at"`
 	Certificate []byte    `json:"certificate"`
 	Signature   []byte    `json:"signature"`
 }
 
-// message returns the bytes that are signed. No TLS message has the same prefix.
+// message returns the bytes to sign. The node's key is also used for TLS, so they start with a prefix that no TLS
+// message has.
 func (s *signature) message(text []byte) []byte {
 	return fmt.Appendf(nil, "domicile statement 1\n%s\n%x\n", s.At.Format(time.RFC3339Nano), sha256.Sum256(text))
 }
@@ -32,7 +34,8 @@ var statementAlgorithms = map[x509.PublicKeyAlgorithm]struct {
 	hash      crypto.Hash
 }{x509.ECDSA: {x509.ECDSAWithSHA256, crypto.SHA256}, x509.RSA: {x509.SHA256WithRSA, crypto.SHA256}, x509.Ed25519: {x509.PureEd25519, 0}}
 
-// Sign makes a statement of whole lines.
+// Sign signs text with the node's key and returns the text followed by a signature line. The text must end with a
+// newline.
 func (p *PeerCredentials) Sign(text []byte, now time.Time) ([]byte, error) {
 	pair := p.latestFiles().pair
 	s := signature{At: now.UTC().Truncate(time.Second), Certificate: pair.Leaf.Raw}
@@ -45,14 +48,15 @@ func (p *PeerCredentials) Sign(text []byte, now time.Time) ([]byte, error) {
 	return append(append(text, line...), '\n'), err
 }
 
-// Statement is a text that a node has signed.
+// Statement is a text that a node has signed with the key of its certificate.
 type Statement struct {
 	Text []byte
 	By   Identity
 	At   time.Time
 }
 
-// Verify checks that a node of the cluster signed a statement, with a certificate that was valid then and is not revoked.
+// Verify checks that a statement was signed by a node of the cluster, with a certificate that was valid at the time of
+// signing and has not been revoked.
 func (a *Authorities) Verify(signed []byte) (Statement, error) {
 	text, last := splitStatement(signed)
 	var s signature
@@ -61,7 +65,8 @@ func (a *Authorities) Verify(signed []byte) (Statement, error) {
 	if jsonErr != nil || err != nil {
 		return Statement{}, errors.New("its last line is no signature: it is cut off, or something was added")
 	}
-	// The signature comes first, so that a changed file is reported as changed under any CA file.
+	// Check the signature before the certificate chain, so that a modified file is reported as modified regardless of
+	// the CA file.
 	if leaf.CheckSignature(statementAlgorithms[leaf.PublicKeyAlgorithm].signature, s.message(text), s.Signature) != nil {
 		return Statement{}, ErrChanged
 	}
@@ -72,7 +77,7 @@ func (a *Authorities) Verify(signed []byte) (Statement, error) {
 	return Statement{text, node, s.At}, nil
 }
 
-// UnverifiedText returns the text of a statement without any check. Use it only to explain why Verify failed.
+// UnverifiedText returns the text of a statement without verifying it. Use it only to explain why Verify failed.
 func UnverifiedText(signed []byte) []byte {
 	text, _ := splitStatement(signed)
 	return text

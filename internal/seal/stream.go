@@ -9,18 +9,20 @@ import (
 	"io"
 )
 
-// A stream is a header and then chunks: chunkSize bytes of plaintext and a tag each, the last one shorter or full. The
-// nonce of a chunk is its number and whether it is the last, so a chunk that is lost, moved, repeated or added does not
-// open (the STREAM construction of Hoang, Reyhanitabar, Rogaway and Vizár, 2015). A last chunk is empty only if the whole
-// stream is, so a plaintext has one sealed length.
+// chunkSize is the number of plaintext bytes in each chunk of a stream. The last chunk may be shorter.
+//
+// A stream is a header followed by chunks, each with its own tag. A chunk's nonce encodes its index and whether it is
+// the last chunk, so decryption fails if a chunk is removed, reordered, repeated or added. This is the STREAM
+// construction of Hoang, Reyhanitabar, Rogaway and Vizár (2015). The last chunk is empty only if the whole stream is
+// empty, so each plaintext has exactly one sealed length.
 const chunkSize = 64 << 10
 
-// errClosed answers a Write after Close.
+// errClosed is returned by Write after Close.
 var errClosed = errors.New("write to a closed sealed stream")
 
-// NewWriter returns a writer that seals all it is given into w, in chunks of 64 KiB. Close writes the last chunk and does
-// not close w; a stream that was not closed does not open to its end. aad is not stored: NewReader must be given the same.
-// Not safe for concurrent use.
+// NewWriter returns a writer that encrypts data in 64 KiB chunks and writes it to w. Close writes the last chunk but
+// does not close w. A stream that was not closed cannot be read to the end. aad is not stored, so the same value must
+// be passed to NewReader. The writer is not safe for concurrent use.
 func (b *Box) NewWriter(w io.Writer, aad []byte) (io.WriteCloser, error) {
 	s := b.currentKeys().newSealer(streamFormat)
 	if _, err := w.Write(s.header[:]); err != nil {
@@ -34,9 +36,12 @@ func (b *Box) NewWriter(w io.Writer, aad []byte) (io.WriteCloser, error) {
 	}, nil
 }
 
-// NewReader returns a reader of what NewWriter sealed; it reads the header at once. r must end where the stream ends. The
-// reader hands out a chunk only after it proved authentic, and io.EOF only after the last chunk did: until then the whole
-// is not known to be complete. Errors: ErrUnknownKey, ErrNotAuthentic, or those of r. Not safe for concurrent use.
+// NewReader reads the header of a stream that was written with NewWriter and returns a reader that decrypts the rest. r
+// must end where the stream ends.
+//
+// The reader returns data only after its chunk has been authenticated, and returns io.EOF only after the last chunk.
+// Until then, the caller must not assume that the stream is complete. Errors wrap ErrUnknownKey, ErrNotAuthentic or an
+// error from r. The reader is not safe for concurrent use.
 func (b *Box) NewReader(r io.Reader, aad []byte) (io.Reader, error) {
 	var head header
 	if _, err := io.ReadFull(r, head[:]); err != nil {
@@ -60,10 +65,11 @@ func (b *Box) NewReader(r io.Reader, aad []byte) (io.Reader, error) {
 	}, nil
 }
 
-// StreamKeyID is Sealed.KeyID for the stream that r is at the beginning of.
+// StreamKeyID reads a stream header from r and returns the ID of the key that sealed the stream, or "" if the header is
+// invalid.
 func StreamKeyID(r io.Reader) string {
 	var head header
-	n, _ := io.ReadFull(r, head[:]) // too short is not in our format
+	n, _ := io.ReadFull(r, head[:]) // splitHeader rejects a short read
 	id, _, _, err := splitHeader(head[:n], streamFormat)
 	if err != nil {
 		return ""
@@ -71,14 +77,15 @@ func StreamKeyID(r io.Reader) string {
 	return id.String()
 }
 
-// chunkCipher seals or opens one chunk after the other.
+// chunkCipher holds the state for sealing or opening consecutive chunks.
 type chunkCipher struct {
 	aead  cipher.AEAD
 	aad   []byte
 	count uint64
 }
 
-// nextNonce returns the nonce of the next chunk: eight bytes of number, three of zero, one that marks the last.
+// nextNonce returns the nonce for the next chunk and advances the counter. The nonce consists of the 8-byte chunk
+// index, three zero bytes, and a byte that is 1 for the last chunk.
 func (c *chunkCipher) nextNonce(last bool) []byte {
 	var nonce [nonceSize]byte
 	binary.BigEndian.PutUint64(nonce[:8], c.count)
@@ -92,12 +99,12 @@ func (c *chunkCipher) nextNonce(last bool) []byte {
 type streamWriter struct {
 	w io.Writer
 	chunkCipher
-	plain  []byte // of the chunk being filled; full ones wait until it is known whether they are the last
-	sealed []byte // scratch
-	err    error  // sticky
+	plain  []byte // current chunk; when full, held until we know whether it is the last
+	sealed []byte // scratch buffer
+	err    error  // sticky error
 }
 
-// Write seals p.
+// Write buffers p, and seals and writes each full chunk once more data follows it.
 func (s *streamWriter) Write(p []byte) (int, error) {
 	written := 0
 	for len(p) > 0 && s.err == nil {
@@ -112,7 +119,7 @@ func (s *streamWriter) Write(p []byte) (int, error) {
 	return written, s.err
 }
 
-// Close seals the last chunk. A second Close does nothing.
+// Close seals and writes the last chunk. Calling Close again has no effect.
 func (s *streamWriter) Close() error {
 	if errors.Is(s.err, errClosed) {
 		return nil
@@ -139,12 +146,12 @@ func (s *streamWriter) flush(last bool) {
 type streamReader struct {
 	r *bufio.Reader
 	chunkCipher
-	plain []byte // of the present chunk
-	rest  []byte // part of plain that is not handed out yet
-	err   error  // sticky; io.EOF after the last chunk
+	plain []byte // plaintext of the current chunk
+	rest  []byte // unread part of plain
+	err   error  // sticky error; io.EOF after the last chunk
 }
 
-// Read hands out plaintext.
+// Read reads decrypted data into p.
 func (s *streamReader) Read(p []byte) (int, error) {
 	if len(p) == 0 {
 		return 0, nil
@@ -160,7 +167,8 @@ func (s *streamReader) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// fill opens the next chunk. It looks one byte beyond the chunk: where nothing follows, the chunk must be marked last.
+// fill decrypts the next chunk. It peeks one byte past the chunk to detect the end of the input, where the chunk must
+// be marked as the last one.
 func (s *streamReader) fill() {
 	peeked, err := s.r.Peek(chunkSize + tagSize + 1)
 	if err != nil && !errors.Is(err, io.EOF) {

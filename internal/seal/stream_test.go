@@ -127,7 +127,8 @@ func TestStream_boundToAADAndKey(t *testing.T) {
 	}
 }
 
-// An empty last chunk after full ones is validly sealed but not what a writer writes: a stream has one sealed form.
+// An empty last chunk after full chunks has a valid tag, but the writer never produces one. The reader rejects it so
+// that each stream has only one valid encoding.
 func TestStream_rejectsEmptyLastChunk(t *testing.T) {
 	box := GenerateKeyring().Box("snapshot")
 	var out bytes.Buffer
@@ -179,7 +180,7 @@ func TestStream_closeIsIdempotent(t *testing.T) {
 	}
 }
 
-// failingWriter takes n bytes and then fails.
+// failingWriter accepts n bytes and then returns errDisk.
 type failingWriter struct{ n int }
 
 var errDisk = errors.New("disk full")
@@ -266,7 +267,7 @@ func BenchmarkStream(b *testing.B) {
 	})
 }
 
-// pattern returns bytes that differ from place to place; each is a prefix of the longer ones.
+// pattern returns n bytes that vary with their offset. A shorter pattern is a prefix of every longer one.
 func pattern(n int) []byte {
 	out := make([]byte, n)
 	for i := range out {
@@ -295,7 +296,7 @@ func sealStream(t testing.TB, box *Box, plain []byte) []byte {
 	return out.Bytes()
 }
 
-// splitUnaligned cuts b into parts that do not line up with chunks.
+// splitUnaligned splits b into pieces that are not aligned with chunk boundaries.
 func splitUnaligned(b []byte) func(func([]byte) bool) {
 	return func(yield func([]byte) bool) {
 		for len(b) > 0 {

@@ -6,12 +6,13 @@ import (
 	"fmt"
 )
 
-// SealText is Seal for what travels in a cookie, a link or a form: it returns base64url.
+// SealText is like Seal but returns base64url, for use in cookies, links and forms.
 func (b *Box) SealText(plaintext, aad []byte) string {
 	return base64.RawURLEncoding.EncodeToString(b.Seal(nil, plaintext, aad))
 }
 
-// OpenText opens what SealText made. Several texts may open to the same bytes, so a text is no name for what is in it. Errors as for Open.
+// OpenText decrypts the output of SealText and returns the same errors as Open. Different strings can decrypt to the
+// same plaintext, so do not use the string to identify its content.
 func (b *Box) OpenText(text string, aad []byte) ([]byte, error) {
 	sealed, err := base64.RawURLEncoding.DecodeString(text)
 	if err != nil {
@@ -20,7 +21,7 @@ func (b *Box) OpenText(text string, aad []byte) ([]byte, error) {
 	return b.Open(nil, sealed, aad)
 }
 
-// SealJSON is SealText for a value.
+// SealJSON encodes value as JSON and seals it with SealText.
 func (b *Box) SealJSON(value any, aad []byte) (string, error) {
 	plaintext, err := json.Marshal(value)
 	if err != nil {
@@ -29,7 +30,8 @@ func (b *Box) SealJSON(value any, aad []byte) (string, error) {
 	return b.SealText(plaintext, aad), nil
 }
 
-// OpenJSON reads what SealJSON made. It refuses a text of more than limit bytes without opening it.
+// OpenJSON decrypts the output of SealJSON and decodes it into dst. It rejects input longer than limit bytes without
+// decrypting it.
 func (b *Box) OpenJSON(text string, limit int, aad []byte, dst any) error {
 	if len(text) > limit {
 		return fmt.Errorf("%w: too long", ErrNotAuthentic)

@@ -14,27 +14,28 @@ const (
 	tokenChars    = 43 // 62^43 > 2^256
 	checksumChars = 6  // 62^6 > 2^32
 
-	// tokenScheme opens every token of ours, so that secret scanners recognise one.
+	// tokenScheme is the prefix of all Domicile tokens. It lets secret scanners recognize them.
 	tokenScheme = "dom_"
 )
 
-// MintToken makes a token and its hash. The token is prefix ("dom_us_"), 43 random base62 characters (256 bits) and 6
-// base62 characters of CRC-32 over everything before them, with which a secret scanner tells a token from a look-alike
-// without asking us. Show the token once, store the hash.
+// MintToken generates a token and returns it with its hash. The token consists of prefix (such as "dom_us_"), 43 random
+// base62 characters (256 bits), and a 6-character base62 CRC-32 of the preceding text. The checksum lets secret
+// scanners rule out false positives offline. Show the token once and store only the hash.
 func MintToken(prefix string) (Secret, [32]byte) {
 	body := prefix + randomBase62(tokenChars)
 	token := body + checksum(body)
 	return NewSecret(token), HashToken(token)
 }
 
-// HashToken returns the SHA-256 of the whole token. A fast hash is enough: tokens are 256 random bits, not passwords.
+// HashToken returns the SHA-256 hash of the whole token. A fast hash is sufficient because tokens, unlike passwords,
+// contain 256 random bits.
 func HashToken(s string) [32]byte { return sha256.Sum256([]byte(s)) }
 
 // EqualHash compares two token hashes in constant time.
 func EqualHash(a, b [32]byte) bool { return subtle.ConstantTimeCompare(a[:], b[:]) == 1 }
 
-// TokenRegion reads the region out of "dom_{region}_…" without looking anything up, so that a request that came to the
-// wrong region can be told the right one. It says nothing about whether the token is valid.
+// TokenRegion extracts the region from a token of the form "dom_{region}_…", so that a client that calls the wrong
+// region can be pointed to the right one. It does not look up or validate the token.
 func TokenRegion(s string) (region string, ok bool) {
 	rest, ok := strings.CutPrefix(s, tokenScheme)
 	if !ok {
@@ -47,8 +48,8 @@ func TokenRegion(s string) (region string, ok bool) {
 	return region, true
 }
 
-// randomBase62 draws n characters evenly: a byte of 248 (4 × 62) or more is thrown away, as it would favour the first
-// letters.
+// randomBase62 returns n uniformly random base62 characters. It discards bytes of 248 (4 × 62) and above, which would
+// bias the result toward the start of the alphabet.
 func randomBase62(n int) string {
 	text := make([]byte, 0, n)
 	var pool [64]byte
@@ -66,7 +67,7 @@ func randomBase62(n int) string {
 	}
 }
 
-// checksum is the CRC-32 (IEEE) of s in base62, most significant digit first, padded with zeros.
+// checksum returns the CRC-32 (IEEE) of s in base62, most significant digit first and padded with zeros.
 func checksum(s string) string {
 	sum := crc32.ChecksumIEEE([]byte(s))
 	var digits [checksumChars]byte

@@ -33,7 +33,7 @@ func TestMintToken(t *testing.T) {
 	}
 }
 
-// The checksum is public: secret scanners compute it. So it must never change.
+// The checksum must never change, because third-party secret scanners compute it.
 func TestChecksum_golden(t *testing.T) {
 	tests := map[string]string{
 		"":                  "000000",
@@ -51,7 +51,7 @@ func TestChecksum_golden(t *testing.T) {
 func TestRandomBase62_isUniform(t *testing.T) {
 	text := randomBase62(62 * 200)
 	for _, char := range base62 {
-		// 200 expected; 100 is seven standard deviations away.
+		// The expected count is 200. A difference of 100 is seven standard deviations.
 		if n := strings.Count(text, string(char)); n < 100 || n > 300 {
 			t.Errorf("letter %c came %d times, want about 200", char, n)
 		}
@@ -118,9 +118,9 @@ func TestRandomText(t *testing.T) {
 	}
 }
 
-// An id is typed on command lines, where a hyphen begins a flag.
+// IDs are passed as command-line arguments, where a leading hyphen would be parsed as a flag.
 func TestIDs_neverBeginWithAHyphen(t *testing.T) {
-	for range 2000 { // one in 64 texts would
+	for range 2000 { // 1 in 64 random base64url strings starts with a hyphen
 		for _, id := range []string{RandomText(32), RandomText(9), RandomBase32(10), NewID()} {
 			if id[0] == '-' {
 				t.Fatalf("%q would be a flag", id)

@@ -1,7 +1,6 @@
-// Package telemetry tells an operator what a node does: logs, one event per
-// request, metrics, traces and a private listener that serves them.
+// Package telemetry provides a node's logs, request events, metrics and traces, and the private listener for metrics,
+// health checks and debugging.
 //
-// It never carries bodies, names, e-mail addresses, tokens or query strings,
-// never blocks a request on a slow sink (it drops and counts instead), and
-// never registers anything globally unless cmd asks for it by name.
+// It never records bodies, names, email addresses, tokens or query strings. It never blocks a request on a slow sink,
+// but drops the data and counts the loss instead. It registers nothing globally unless cmd explicitly requests it.
 package telemetry

@@ -11,25 +11,27 @@ import (
 	"go.opentelemetry.io/otel/trace"
 )
 
-// Outcome is the verdict on a request, in three words an alert can use.
+// Outcome classifies the result of a request as one of three values that alerts can match on.
 type Outcome string
 
-// The outcomes. Refused is the caller's fault (4xx), Failed is ours (5xx).
+// Request outcomes. OutcomeRefused is a client error (4xx) and OutcomeFailed is a server error (5xx).
 const (
 	OutcomeOK      Outcome = "ok"
 	OutcomeRefused Outcome = "refused"
 	OutcomeFailed  Outcome = "failed"
 )
 
-// Event is the one log line of a request; packages fill it in as they handle the request. It holds ids and codes only; there is no
-// setter for personal data. Only the request's goroutine may use it, except for SetSeq and SetForwarded, because a request's writes may
-// run concurrently. All methods accept a nil receiver, so a package need not check whether there is an event.
+// Event is the single log line of a request. Packages fill it in as they handle the request. It holds only IDs and
+// codes, and has no setter for personal data.
+//
+// Only the request's goroutine may use an Event, except for SetSeq and SetForwarded, because a request's writes may run
+// concurrently. All methods accept a nil receiver, so callers need not check whether there is an event.
 type Event struct {
 	method       string
 	route        string
 	organization string
 	errorKind    string
-	requestID    string // empty: the trace id
+	requestID    string // empty if the trace ID is used
 	status       int
 	seq          atomic.Uint64
 	forwarded    atomic.Bool
@@ -37,32 +39,31 @@ type Event struct {
 
 type eventKey struct{}
 
-// NewEvent starts the event of a request. The route is the pattern
-// ("/scim/v2/Users/:id"), never the path.
+// NewEvent creates the event for a request. route must be the route pattern, such as "/scim/v2/Users/:id", never the
+// actual path.
 func NewEvent(method, route string) *Event {
 	return &Event{method: method, route: route}
 }
 
-// WithEvent puts the event in the request's context.
+// WithEvent returns a copy of ctx that carries e.
 func WithEvent(ctx context.Context, e *Event) context.Context {
 	return context.WithValue(ctx, eventKey{}, e)
 }
 
-// EventFrom returns the request's event, or nil, on which every method is a
-// no-op.
+// EventFrom returns the event in ctx, or nil if there is none. It is safe to call methods on a nil Event.
 func EventFrom(ctx context.Context) *Event {
 	e, _ := ctx.Value(eventKey{}).(*Event)
 	return e
 }
 
-// SetOrganization records the id of the organization that the request acts for.
+// SetOrganization records the ID of the organization that the request applies to.
 func (e *Event) SetOrganization(id string) {
 	if e != nil {
 		e.organization = id
 	}
 }
 
-// SetRequestID records the id of a request that does not use its trace id.
+// SetRequestID records the ID of a request that does not use its trace ID as the request ID.
 func (e *Event) SetRequestID(id string) {
 	if e != nil {
 		e.requestID = id
@@ -76,15 +77,14 @@ func (e *Event) SetStatus(status int) {
 	}
 }
 
-// SetError records the kind of error: a code from a fixed list, never an error
-// text.
+// SetError records the kind of error. kind must be a code from a fixed list, never an error message.
 func (e *Event) SetError(kind string) {
 	if e != nil {
 		e.errorKind = kind
 	}
 }
 
-// SetSeq records the seq of the request's write, or of the last of several.
+// SetSeq records the seq of the request's write. If there are several writes, the highest seq is kept.
 func (e *Event) SetSeq(seq uint64) {
 	if e == nil {
 		return
@@ -94,14 +94,14 @@ func (e *Event) SetSeq(seq uint64) {
 	}
 }
 
-// SetForwarded records that a write went to the leader over the peer link.
+// SetForwarded records that a write was forwarded to the leader over the peer link.
 func (e *Event) SetForwarded() {
 	if e != nil {
 		e.forwarded.Store(true)
 	}
 }
 
-// Outcome is the verdict so far.
+// Outcome returns the outcome for the status recorded so far.
 func (e *Event) Outcome() Outcome {
 	switch {
 	case e == nil:
@@ -115,23 +115,23 @@ func (e *Event) Outcome() Outcome {
 	}
 }
 
-// EventLogConfig says which events are written; the zero value writes all.
+// EventLogConfig controls which events are logged. The zero value logs all events.
 type EventLogConfig struct {
-	// Sample is the fraction (0, 1] of successful requests that are logged;
-	// 0 means 1. Requests that were refused, failed or slow are always logged.
+	// Sample is the fraction of successful requests to log, in the range (0, 1]. Zero means 1. Rejected, failed and
+	// slow requests are always logged.
 	Sample float64
-	// Slow is the latency from which a request is always logged; 0 = 1 s.
+	// Slow is the latency at or above which a request is always logged. Zero means 1 second.
 	Slow time.Duration
 }
 
 // EventLog writes request events.
 type EventLog struct {
 	log       *slog.Logger
-	threshold uint64 // successful events whose 63-bit number is below this are written
+	threshold uint64 // a successful request is logged if its traceNumber is below this
 	slow      time.Duration
 }
 
-// NewEventLog returns a log that writes to logger at level info.
+// NewEventLog returns an EventLog that writes to logger at the info level.
 func NewEventLog(logger *slog.Logger, cfg EventLogConfig) *EventLog {
 	if cfg.Sample <= 0 || cfg.Sample > 1 {
 		cfg.Sample = 1
@@ -142,9 +142,8 @@ func NewEventLog(logger *slog.Logger, cfg EventLogConfig) *EventLog {
 	return &EventLog{log: logger, threshold: samplingThreshold(cfg.Sample), slow: cfg.Slow}
 }
 
-// Finish writes the event, once, at the end of the request. Sampling follows
-// the trace id, so that a sampled trace also has its log line when the two
-// fractions are equal.
+// Finish logs the event. Call it once, at the end of the request. Sampling is based on the trace ID, so if logs and
+// traces use the same sample rate, every sampled trace also has a log line.
 func (l *EventLog) Finish(ctx context.Context, e *Event, latency time.Duration) {
 	if e == nil || !l.shouldLog(ctx, e, latency) || !l.log.Enabled(ctx, slog.LevelInfo) {
 		return
@@ -166,7 +165,7 @@ func (l *EventLog) Finish(ctx context.Context, e *Event, latency time.Duration) 
 	if e.forwarded.Load() {
 		attrs = append(attrs, slog.Bool("forwarded", true))
 	}
-	r := slog.NewRecord(time.Now(), slog.LevelInfo, "request", 0) // a Logger would look up the caller's line, which no log shows
+	r := slog.NewRecord(time.Now(), slog.LevelInfo, "request", 0) // bypass the Logger, whose caller lookup is not needed
 	r.AddAttrs(attrs...)
 	_ = l.log.Handler().Handle(ctx, r)
 }
@@ -191,7 +190,7 @@ func appendNonEmpty(attrs []slog.Attr, key, value string) []slog.Attr {
 	return append(attrs, slog.String(key, value))
 }
 
-// milliseconds keeps microseconds and drops the digits below.
+// milliseconds converts d to milliseconds, truncated to microsecond precision.
 func milliseconds(d time.Duration) float64 {
 	return float64(d.Microseconds()) / 1000
 }

@@ -44,7 +44,7 @@ func TestEvent(t *testing.T) {
 			t.Errorf("%s = %v, want %v", k, got[k], v)
 		}
 	}
-	if len(got) != len(want)+1 { // and time
+	if len(got) != len(want)+1 { // plus the time field
 		t.Errorf("line %s", out.String())
 	}
 }
@@ -122,7 +122,7 @@ func TestEventSampling(t *testing.T) {
 	}
 }
 
-// TestEventSampling_matchesTraceSampling: equal fractions keep the same requests.
+// With equal sample rates, logs and traces select the same requests.
 func TestEventSampling_matchesTraceSampling(t *testing.T) {
 	tracing, err := NewTracing(t.Context(), TraceConfig{File: t.TempDir() + "/spans", Sample: 0.2})
 	if err != nil {
@@ -152,8 +152,8 @@ func TestNewLogger(t *testing.T) {
 	}
 }
 
-// BenchmarkRequest is the telemetry of one successful request that is neither
-// traced nor logged: event, context, span, metrics.
+// BenchmarkRequest measures the telemetry overhead (event, context, span and metrics) of a successful request that is
+// neither traced nor logged.
 func BenchmarkRequest(b *testing.B) {
 	tracing, err := NewTracing(b.Context(), TraceConfig{File: b.TempDir() + "/spans"})
 	if err != nil {

@@ -14,8 +14,8 @@ import (
 	"domicile/internal/egress"
 )
 
-// scrubber removes error texts from spans before they leave the process and
-// turns export failures into log lines instead of the SDK's global handler.
+// scrubber removes error messages from spans before they are exported. It logs export failures itself instead of
+// passing them to the SDK's global error handler.
 type scrubber struct {
 	next      sdktrace.SpanExporter
 	collector egress.Collector
@@ -33,7 +33,7 @@ func (s *scrubber) ExportSpans(ctx context.Context, spans []sdktrace.ReadOnlySpa
 
 func (s *scrubber) Shutdown(ctx context.Context) error { return s.next.Shutdown(ctx) }
 
-// scrubbedSpan hides the message of recorded errors, which may quote a request.
+// scrubbedSpan omits the messages of recorded errors, which may contain request data.
 type scrubbedSpan struct{ sdktrace.ReadOnlySpan }
 
 func (s scrubbedSpan) Events() []sdktrace.Event {
@@ -60,7 +60,7 @@ type lineExporter struct{ out *bufio.Writer }
 
 func newLineExporter(w io.Writer) *lineExporter { return &lineExporter{out: bufio.NewWriter(w)} }
 
-// spanLine is the shape of a line of TraceConfig.File.
+// spanLine is the JSON format of one line in TraceConfig.File.
 type spanLine struct {
 	Name       string         `json:"name"`
 	Package    string         `json:"room"`
@@ -83,7 +83,7 @@ type spanLink struct {
 	SpanID  string `json:"span_id"`
 }
 
-// ExportSpans appends the batch. The SDK never calls it concurrently.
+// ExportSpans writes a batch of spans. The SDK never calls it concurrently.
 func (x *lineExporter) ExportSpans(_ context.Context, spans []sdktrace.ReadOnlySpan) error {
 	enc := json.NewEncoder(x.out)
 	for _, span := range spans {

@@ -9,7 +9,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 )
 
-// Log formats of NewLogger.
+// Log formats accepted by NewLogger.
 const (
 	FormatJSON = "json"
 	FormatText = "text"
@@ -17,12 +17,11 @@ const (
 
 const traceIDKey = "trace_id"
 
-// NewLogger builds the process logger: JSON lines unless format is
-// FormatText. The level can be changed while running. Records logged with a
-// context that carries a span get its trace_id. An attribute whose key the line
-// has already, such as "level" or one of With, is written as "attr_level".
+// NewLogger creates the process logger. It writes JSON lines unless format is FormatText, and its level can be changed
+// at run time. A record whose context carries a span gets a trace_id attribute. If an attribute's key is already in
+// use, by a built-in key or an earlier attribute, it is prefixed with "attr_": "level" becomes "attr_level".
 func NewLogger(w io.Writer, level *slog.LevelVar, format string) *slog.Logger {
-	opts := &slog.HandlerOptions{Level: level} // a ReplaceAttr would force slog's slow path for each line
+	opts := &slog.HandlerOptions{Level: level} // no ReplaceAttr, which forces slog's slow path for every line
 	builtIn := []string{slog.TimeKey, slog.LevelKey, slog.MessageKey, traceIDKey}
 	if format == FormatText {
 		return slog.New(lineHandler{slog.NewTextHandler(w, opts), builtIn})
@@ -30,7 +29,8 @@ func NewLogger(w io.Writer, level *slog.LevelVar, format string) *slog.Logger {
 	return slog.New(lineHandler{slog.NewJSONHandler(w, opts), builtIn})
 }
 
-// formatDurations writes durations as people do, "1.5s": JSON would have a number without a unit. It reports whether there were any.
+// formatDurations replaces duration values with strings such as "1.5s", because JSON would otherwise show a number
+// without a unit. It reports whether it changed any attribute.
 func formatDurations(attrs []slog.Attr) (changed bool) {
 	for i := range attrs {
 		switch value := attrs[i].Value.Resolve(); value.Kind() {
@@ -45,15 +45,15 @@ func formatDurations(attrs []slog.Attr) (changed bool) {
 	return changed
 }
 
-// lineHandler links logs with traces, and makes the keys of a line unique: a parser would keep only one of two values with the same
-// key.
+// lineHandler adds the trace ID to each log line and makes the line's keys unique, because a parser would keep only one
+// of two values with the same key.
 type lineHandler struct {
 	slog.Handler
-	usedKeys []string // keys of the group that is open, at first the line itself
+	usedKeys []string // keys in the current group, or at the top level if no group is open
 }
 
 func (h lineHandler) Handle(ctx context.Context, r slog.Record) error {
-	attrs := make([]slog.Attr, 0, 16) // on the stack: every request has a line
+	attrs := make([]slog.Attr, 0, 16) // avoids a heap allocation, since every request logs a line
 	r.Attrs(func(attr slog.Attr) bool {
 		attrs = append(attrs, attr)
 		return true
@@ -86,7 +86,8 @@ func (h lineHandler) WithGroup(name string) slog.Handler {
 	return lineHandler{h.Handler.WithGroup(group[0].Key), []string{traceIDKey}}
 }
 
-// renameDuplicates gives a free key to each attribute whose key the line or an earlier attribute already uses. It reports whether there were any.
+// renameDuplicates prefixes each key that is already used by the handler or by an earlier attribute with "attr_". It
+// reports whether it renamed any key.
 func (h lineHandler) renameDuplicates(attrs []slog.Attr) (renamed bool) {
 	for i := range attrs {
 		attr := &attrs[i]

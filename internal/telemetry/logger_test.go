@@ -10,13 +10,13 @@ import (
 	"go.opentelemetry.io/otel/trace"
 )
 
-// TestNewLogger_renamesDuplicateKeys compares whole lines, since a parser would hide that a key comes twice.
+// The test compares raw lines because a JSON parser would hide duplicate keys.
 func TestNewLogger_renamesDuplicateKeys(t *testing.T) {
 	traced := trace.ContextWithSpanContext(t.Context(), trace.NewSpanContext(trace.SpanContextConfig{TraceID: trace.TraceID{15: 1}}))
 	const id = `"trace_id":"00000000000000000000000000000001"`
 	for name, c := range map[string]struct {
 		log  func(*slog.Logger)
-		want string // behind time, level and message
+		want string // the rest of the line after time, level and message
 	}{
 		"nothing in the way": {func(l *slog.Logger) { l.Info("m", "seq", 1) }, `"seq":1`},
 		"built-in keys": {
@@ -45,7 +45,7 @@ func TestNewLogger_renamesDuplicateKeys(t *testing.T) {
 	}
 }
 
-// Durations have a unit in JSON, too.
+// Durations include their unit in JSON output.
 func TestNewLogger_formatsDurations(t *testing.T) {
 	var out bytes.Buffer
 	NewLogger(&out, new(slog.LevelVar), "json").Info("stopping", "delay", 1500*time.Millisecond, slog.Group("disk", "running", 2*time.Second))

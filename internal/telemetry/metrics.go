@@ -12,9 +12,8 @@ import (
 	"domicile/internal/release"
 )
 
-// NewRegistry returns a private registry with the Go runtime, the process and
-// domicile_build_info. Packages hand their metrics to cmd, which registers them
-// here.
+// NewRegistry returns a private registry with the Go runtime metrics, the process metrics and domicile_build_info.
+// Other packages pass their metrics to cmd, which adds them to this registry.
 func NewRegistry() *prometheus.Registry {
 	reg := prometheus.NewRegistry()
 	reg.MustRegister(
@@ -33,7 +32,8 @@ func buildInfo() prometheus.Collector {
 	}, func() float64 { return 1 })
 }
 
-// ClusterInfo tells the clusters of one region apart. Queries join it, because a label on every metric would change existing series.
+// ClusterInfo returns an info metric that distinguishes the clusters of a region. Queries must join on it, because
+// adding a label to every metric would change the existing series.
 func ClusterInfo(id string) prometheus.Collector {
 	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name:        "domicile_cluster_info",
@@ -42,7 +42,7 @@ func ClusterInfo(id string) prometheus.Collector {
 	}, func() float64 { return 1 })
 }
 
-// DroppedLines exports how many log lines w has dropped.
+// DroppedLines returns a counter of the log lines that w has dropped.
 func DroppedLines(w *BufferedWriter) prometheus.Collector {
 	return prometheus.NewCounterFunc(prometheus.CounterOpts{
 		Name: "domicile_log_lines_dropped_total",
@@ -50,8 +50,8 @@ func DroppedLines(w *BufferedWriter) prometheus.Collector {
 	}, func() float64 { return float64(w.Dropped()) })
 }
 
-// HTTPMetrics measures requests by route class: a handful of names chosen by
-// httpapi, never a path.
+// HTTPMetrics records request metrics by route class. A route class is one of a few names that httpapi defines, never a
+// path.
 type HTTPMetrics struct {
 	requests *prometheus.CounterVec
 	duration *prometheus.HistogramVec
@@ -79,8 +79,8 @@ func NewHTTPMetrics(reg prometheus.Registerer) *HTTPMetrics {
 	return m
 }
 
-// Class resolves the handles of one route class. Resolve once per route, at
-// start; the handle is safe for concurrent use.
+// Class returns the metrics for one route class. Call it once per route at startup. The result is safe for concurrent
+// use.
 func (m *HTTPMetrics) Class(name string) *HTTPClass {
 	return &HTTPClass{
 		name:     name,
@@ -90,15 +90,14 @@ func (m *HTTPMetrics) Class(name string) *HTTPClass {
 	}
 }
 
-// HTTPClass holds the resolved handles of one route class.
+// HTTPClass holds the metrics of one route class.
 type HTTPClass struct {
 	name     string
 	requests *prometheus.CounterVec
 	duration prometheus.Observer
 	inFlight prometheus.Gauge
 
-	// counters are resolved on first use, so that a class exports only the
-	// combinations that occur.
+	// counters are created on first use, so that only the combinations of method and status that occur are exported.
 	counters [methodCount][statusCount]atomic.Pointer[prometheus.Counter]
 }
 
@@ -135,7 +134,8 @@ func statusNames() [statusCount]string {
 	return [statusCount]string{"other", "1xx", "2xx", "3xx", "4xx", "5xx"}
 }
 
-// methodIndex bounds the method label: a client may send any word.
+// methodIndex maps a method to its index in methodNames. Unknown methods map to "other", so that clients cannot create
+// arbitrary label values.
 func methodIndex(method string) int {
 	switch method {
 	case http.MethodGet:

@@ -11,7 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
 )
 
-// scrape returns the value of each series "name{labels}"; of a histogram its
+// scrape returns the value of each series, keyed by "name{labels}". A histogram has two entries, with the suffixes
 // _count and _sum.
 func scrape(t *testing.T, reg *prometheus.Registry) map[string]float64 {
 	t.Helper()
@@ -50,7 +50,7 @@ func assertSeries(t *testing.T, got, want map[string]float64) {
 	}
 }
 
-// lintMetrics applies Prometheus' naming rules.
+// lintMetrics checks the registered metrics against the Prometheus naming rules.
 func lintMetrics(t *testing.T, reg *prometheus.Registry) {
 	t.Helper()
 	families, err := reg.Gather()

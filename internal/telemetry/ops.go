@@ -17,24 +17,23 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 )
 
-// Check is one named condition of a probe. Its error text is shown to everybody who
-// can reach the private listener.
+// Check is a named health check. Its error message is visible to anyone who can reach the private listener.
 type Check struct {
 	Name  string
-	Probe func() error // must not block; nil error is healthy
+	Probe func() error // must not block; returns nil if healthy
 }
 
-// OpsConfig describes the private listener. It has no authentication: bind it
-// to loopback or to a network that only operators and their tools reach.
+// OpsConfig configures the private listener. The listener has no authentication, so bind it to loopback or to a network
+// that only operators and their tools can reach.
 type OpsConfig struct {
-	Addr     string // "127.0.0.1:9464"; ":0" forms are for tests
+	Addr     string // such as "127.0.0.1:9464"; tests use port 0
 	Registry *prometheus.Registry
-	Live     []Check        // /healthz: failing means "restart me"
-	Ready    []Check        // /readyz: failing means "send me no requests"
-	Warnings []Check        // shown by /readyz, which still succeeds
-	Status   func() any     // /status: rendered as JSON; nil answers 404
-	Digest   func() any     // /digest: likewise; may take a while
-	Level    *slog.LevelVar // /debug/loglevel; nil answers 404
+	Live     []Check        // /healthz; a failure means that the node should be restarted
+	Ready    []Check        // /readyz; a failure means that the node should get no requests
+	Warnings []Check        // listed by /readyz, but do not make it fail
+	Status   func() any     // /status, as JSON; 404 if nil
+	Digest   func() any     // /digest, as JSON; may be slow; 404 if nil
+	Level    *slog.LevelVar // /debug/loglevel; 404 if nil
 }
 
 // Ops serves /metrics, /healthz, /readyz, /status, /digest, /debug/pprof and
@@ -45,8 +44,8 @@ type Ops struct {
 	server   *http.Server
 }
 
-// NewOps binds the listener, so that Addr is known and a busy port is an error
-// here; Serve answers requests.
+// NewOps opens the listener right away, so that a port conflict is reported before the node starts serving. Call Serve
+// to handle requests.
 func NewOps(cfg OpsConfig) (*Ops, error) {
 	listener, err := net.Listen("tcp", cfg.Addr)
 	if err != nil {
@@ -57,15 +56,15 @@ func NewOps(cfg OpsConfig) (*Ops, error) {
 		Handler:           o.routes(),
 		ReadHeaderTimeout: 5 * time.Second,
 		ReadTimeout:       10 * time.Second,
-		WriteTimeout:      2 * time.Minute, // a CPU profile or trace takes its time
+		WriteTimeout:      2 * time.Minute, // CPU profiles and traces are slow
 		IdleTimeout:       2 * time.Minute,
 		MaxHeaderBytes:    16 << 10,
 	}
 	return o, nil
 }
 
-// Serve answers until ctx ends, then lets running requests finish for up to
-// 2 s. It returns nil after an orderly end.
+// Serve handles requests until ctx is done, and then waits up to 2 seconds for active requests to finish. It returns
+// nil after a clean shutdown.
 func (o *Ops) Serve(ctx context.Context) error {
 	stopped := make(chan struct{})
 	release := context.AfterFunc(ctx, func() {
@@ -73,7 +72,7 @@ func (o *Ops) Serve(ctx context.Context) error {
 		grace, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Second)
 		defer cancel()
 		if o.server.Shutdown(grace) != nil {
-			_ = o.server.Close() // a profile still running is cut off
+			_ = o.server.Close() // abort any profile that is still running
 		}
 	})
 	err := o.server.Serve(o.listener)
@@ -110,7 +109,8 @@ func (o *Ops) routes() http.Handler {
 	return mux
 }
 
-// writeChecks writes one line per check and 503 if any failed; a warning has a line when there is something to say.
+// writeChecks writes one line per check and responds with 503 if any check failed. A warning gets a line only if its
+// probe returns an error.
 func writeChecks(w http.ResponseWriter, checks, warnings []Check) {
 	status := http.StatusOK
 	var lines strings.Builder
@@ -153,7 +153,7 @@ func (o *Ops) getLevel(w http.ResponseWriter, _ *http.Request) {
 	_, _ = fmt.Fprintln(w, strings.ToLower(o.cfg.Level.Level().String()))
 }
 
-// setLevel takes the level as the body: debug, info, warn or error.
+// setLevel sets the log level from the request body, which must be debug, info, warn or error.
 func (o *Ops) setLevel(w http.ResponseWriter, r *http.Request) {
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, 64))
 	if err != nil {

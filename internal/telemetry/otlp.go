@@ -17,20 +17,20 @@ import (
 	"domicile/internal/egress"
 )
 
-// ExportConfig names the collector for metrics or the log, and their source.
+// ExportConfig configures the export of metrics or logs to a collector.
 type ExportConfig struct {
 	Endpoint string // full URL for OTLP/HTTP
 	Source   Source
-	Log      *slog.Logger // for messages that cannot go to the collector, such as that it is down
+	Log      *slog.Logger // local logger, also used to report export failures
 }
 
-// failureLog writes a line when exporting begins to fail, and one when it works again.
+// failureLog logs one line when exports start failing and another when they recover.
 type failureLog struct {
 	subject string
 	log     *slog.Logger
 
 	mu   sync.Mutex
-	lost int // since it began; 0: it works
+	lost int // items lost in the current outage; 0 while exports succeed
 }
 
 func (f *failureLog) record(err error, count int) {
@@ -48,7 +48,7 @@ func (f *failureLog) record(err error, count int) {
 	}
 }
 
-// ExportMetrics sends what gatherer has to a collector, once a minute, until it is stopped.
+// ExportMetrics sends the metrics from gatherer to a collector once a minute, until stop is called.
 func ExportMetrics(ctx context.Context, cfg ExportConfig, gatherer prometheus.Gatherer) (stop func(context.Context) error, err error) {
 	collector, err := egress.NewCollector(cfg.Endpoint)
 	if err != nil {
@@ -65,7 +65,8 @@ func ExportMetrics(ctx context.Context, cfg ExportConfig, gatherer prometheus.Ga
 	return ignoreError(provider.Shutdown), nil
 }
 
-// ignoreError stops an exporter. An unreachable collector is not an error at shutdown.
+// ignoreError wraps an exporter's stop function to discard its error, because an unreachable collector should not make
+// shutdown fail.
 func ignoreError(stop func(context.Context) error) func(context.Context) error {
 	return func(ctx context.Context) error {
 		_ = stop(ctx)
@@ -85,7 +86,7 @@ func (x *metricExporter) Export(ctx context.Context, metrics *metricdata.Resourc
 	return nil
 }
 
-// ExportLog returns a logger that writes to that of cfg and to a collector.
+// ExportLog returns a logger that writes both to cfg.Log and to a collector.
 func ExportLog(ctx context.Context, cfg ExportConfig, level slog.Leveler) (logger *slog.Logger, stop func(context.Context) error, err error) {
 	collector, err := egress.NewCollector(cfg.Endpoint)
 	if err != nil {
@@ -115,7 +116,7 @@ func (x *logExporter) Export(ctx context.Context, records []sdklog.Record) error
 	return nil
 }
 
-// levelFilter is a handler that drops lines below a level.
+// levelFilter is a slog.Handler that drops records below a minimum level.
 type levelFilter struct {
 	slog.Handler
 	level slog.Leveler

@@ -12,11 +12,11 @@ import (
 	"time"
 )
 
-// fakeCollector takes what is exported, or refuses it.
+// fakeCollector records exported data, or responds with 404 while it is down.
 type fakeCollector struct {
 	*httptest.Server
 	mu    sync.Mutex
-	paths map[string]string // what came last, by path
+	paths map[string]string // last request body for each path
 	down  bool
 }
 
@@ -43,7 +43,8 @@ func (c *fakeCollector) setDown(down bool) {
 	c.down = down
 }
 
-// An address without a path gets that of its signal, as in OTEL_EXPORTER_OTLP_ENDPOINT; one with a path stays.
+// The signal's path is added to a URL without a path, as with OTEL_EXPORTER_OTLP_ENDPOINT. A URL with a path is
+// unchanged.
 func TestExport_addsDefaultSignalPath(t *testing.T) {
 	for given, want := range map[string]string{
 		"http://host:4318": "http://host:4318/v1/traces", "http://host:4318/": "http://host:4318/v1/traces",
@@ -65,7 +66,7 @@ func TestExport_addsDefaultSignalPath(t *testing.T) {
 	}
 }
 
-// However long a collector is away, the log has one line when that begins and one when it ends.
+// A collector outage of any length logs one line when it starts and one when it ends.
 func TestExport_logsOutageOnce(t *testing.T) {
 	c := newFakeCollector(t)
 	var log bytes.Buffer
@@ -96,7 +97,7 @@ func TestExport_logsOutageOnce(t *testing.T) {
 	}
 }
 
-// Metrics and the log reach a collector, too, and a collector that is away stops nobody.
+// Metrics and logs are exported to a collector, and a failing collector does not block shutdown.
 func TestExport_sendsMetricsAndLogs(t *testing.T) {
 	c := newFakeCollector(t)
 	var output bytes.Buffer

@@ -8,8 +8,9 @@ import (
 	"go.opentelemetry.io/otel/trace"
 )
 
-// Parent returns the span that a request names in its traceparent header (W3C Trace Context). The result is invalid if the
-// header is missing, repeated or malformed, or if this node exports no spans. It never has a tracestate, which is free text.
+// Parent returns the span context from a request's traceparent header (W3C Trace Context). The result is invalid if the
+// header is missing, repeated or malformed, or if this node does not export spans. The tracestate header is ignored
+// because it can contain arbitrary text.
 func (t *Tracing) Parent(header http.Header) trace.SpanContext {
 	if t == nil || t.provider == nil {
 		return trace.SpanContext{}
@@ -30,7 +31,7 @@ func (t *Tracing) Continue(ctx context.Context, parent trace.SpanContext) contex
 	return trace.ContextWithRemoteSpanContext(ctx, parent)
 }
 
-// NewRequestID returns an id for a request that cannot use its trace id, because other requests may share the trace.
+// NewRequestID returns an ID for a request that cannot use its trace ID because other requests may share the trace.
 func NewRequestID() string { return newTraceID().String() }
 
 // RequestID returns the X-Request-Id of the request that ctx belongs to, or "".

@@ -9,10 +9,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// RaftSink exports the metrics of the raft libraries that an operator needs:
-// a fixed list of names, without labels. hashicorp/raft emits to
-// hashicorp/go-metrics and raft-boltdb to armon/go-metrics, and both only know
-// a process-wide destination, so several nodes in one process share a sink.
+// RaftSink exports a fixed set of metrics from the Raft libraries, without labels. hashicorp/raft reports to
+// hashicorp/go-metrics, and raft-boltdb reports to armon/go-metrics. Both support only a process-wide sink, so all
+// nodes in one process share it.
 type RaftSink struct {
 	gauges   map[string]gauge
 	counters map[string]prometheus.Counter
@@ -29,8 +28,8 @@ type sample struct {
 	unit float64
 }
 
-// raftMetric maps one library name to ours; unit is what the library's value
-// is multiplied with to get a base unit.
+// raftMetric maps a library metric to a Prometheus metric. The library's value is multiplied by unit to convert it to
+// the base unit.
 type raftMetric struct {
 	library string
 	name    string
@@ -39,7 +38,7 @@ type raftMetric struct {
 	buckets []float64
 }
 
-// milli: the libraries measure time in milliseconds.
+// milli converts milliseconds, which the libraries report, to seconds.
 const milli = 1e-3
 
 func raftGauges() []raftMetric {
@@ -83,7 +82,7 @@ func raftSamples() []raftMetric {
 	}
 }
 
-// NewRaftSink registers the metrics. Nothing arrives until Install.
+// NewRaftSink registers the Raft metrics. They are not updated until Install is called.
 func NewRaftSink(reg prometheus.Registerer) *RaftSink {
 	s := &RaftSink{
 		gauges:   map[string]gauge{},
@@ -108,11 +107,10 @@ func NewRaftSink(reg prometheus.Registerer) *RaftSink {
 	return s
 }
 
-// Install makes s the destination of both libraries for the whole process.
-// Only cmd calls it, once, before a node starts.
+// Install makes s the process-wide sink of both libraries. Only cmd calls it, once, before a node starts.
 func (s *RaftSink) Install() error {
-	// Spelled out, not DefaultConfig: no host name in keys, no runtime
-	// goroutine, timers in milliseconds.
+	// Avoid DefaultConfig, which adds the host name to keys and starts a goroutine for runtime metrics. Timers are in
+	// milliseconds.
 	if _, err := hashicorp.NewGlobal(&hashicorp.Config{TimerGranularity: time.Millisecond, FilterDefault: true}, hashicorpSink{s}); err != nil {
 		return fmt.Errorf("install raft metrics: %w", err)
 	}
@@ -143,7 +141,7 @@ func (s *RaftSink) addSample(key []string, value float32) {
 	}
 }
 
-// appendKey joins a key with dots; used as a map index it allocates nothing.
+// appendKey appends the parts of key to buf, separated by dots. Using the result in a map lookup does not allocate.
 func appendKey(buf []byte, key []string) []byte {
 	for i, part := range key {
 		if i > 0 {
@@ -154,7 +152,7 @@ func appendKey(buf []byte, key []string) []byte {
 	return buf
 }
 
-// hashicorpSink is the sink of hashicorp/go-metrics.
+// hashicorpSink adapts RaftSink to hashicorp/go-metrics.
 type hashicorpSink struct{ s *RaftSink }
 
 func (l hashicorpSink) SetGauge(key []string, v float32)    { l.s.setGauge(key, v) }
@@ -174,7 +172,7 @@ func (l hashicorpSink) AddSampleWithLabels(key []string, v float32, _ []hashicor
 	l.s.addSample(key, v)
 }
 
-// armonSink is the sink of armon/go-metrics.
+// armonSink adapts RaftSink to armon/go-metrics.
 type armonSink struct{ s *RaftSink }
 
 func (l armonSink) SetGauge(key []string, v float32)    { l.s.setGauge(key, v) }

@@ -15,25 +15,27 @@ const (
 	defaultSample  = 0.01
 )
 
-// FileSettings is what the configuration file says about exports. Zero values are not set.
+// FileSettings holds the export settings from the configuration file. Zero values mean unset.
 type FileSettings struct {
-	Traces, Metrics, Logs string // collectors, with or without the signal's path
+	Traces, Metrics, Logs string // collector URLs, with or without the signal's path
 	Sample                *float64
 }
 
-// Settings is what a node exports, and where to.
+// Settings specifies which signals a node exports and where it sends them.
 type Settings struct {
-	Traces, Metrics, Logs string // full URLs; empty: the signal is not exported
+	Traces, Metrics, Logs string // full URLs; empty if the signal is not exported
 	Service               string
 	Sample                float64 // see TraceConfig
 	ParentBased           bool
-	Warnings              []string // about variables that were ignored
+	Warnings              []string // warnings about ignored environment variables
 }
 
-// Resolve combines the file with OpenTelemetry's environment variables. The file wins. A nil getenv ignores the variables.
+// Resolve merges the configuration file's settings with the OpenTelemetry environment variables. The file takes
+// precedence. If getenv is nil, the environment is ignored.
 //
-// As OpenTelemetry's specification requires, an empty variable counts as unset, and an invalid one is ignored with a warning.
-// Unlike there, no collector is the default. The SDK reads further variables itself, but none that selects a destination.
+// As the OpenTelemetry specification requires, an empty variable is treated as unset, and an invalid one is ignored
+// with a warning. Unlike in the specification, there is no default collector. The SDK reads additional variables
+// itself, but none of them selects a destination.
 func Resolve(file FileSettings, getenv func(string) string) Settings {
 	env := &environment{getenv: getenv}
 	if env.choice("OTEL_SDK_DISABLED", "true", "false") == "true" {
@@ -56,7 +58,8 @@ func Resolve(file FileSettings, getenv func(string) string) Settings {
 	return s
 }
 
-// environment reads variables and collects warnings. Warnings never quote a value, because a URL may contain a secret.
+// environment reads environment variables and collects warnings. Warnings never include a value, because a URL may
+// contain a secret.
 type environment struct {
 	getenv   func(string) string
 	warnings []string
@@ -75,7 +78,7 @@ func (e *environment) warn(format string, args ...any) {
 	}
 }
 
-// choice returns a variable in lower case if it is one of the known values, and "" otherwise.
+// choice returns the lowercased value of a variable if it is one of the known values, and "" otherwise.
 func (e *environment) choice(name string, known ...string) string {
 	value := strings.ToLower(e.get(name))
 	if value != "" && !slices.Contains(known, value) {
@@ -94,7 +97,7 @@ func (e *environment) collectorURL(signal, file string) string {
 	if !e.exportsOTLP("OTEL_" + upper + "_EXPORTER") {
 		return ""
 	}
-	// An invalid URL for one signal must not send that signal to the general collector instead.
+	// If the URL for a signal is invalid, do not fall back to the general collector.
 	name, path := "OTEL_EXPORTER_OTLP_"+upper+"_ENDPOINT", ""
 	if e.get(name) == "" {
 		name, path = "OTEL_EXPORTER_OTLP_ENDPOINT", "v1/"+signal
@@ -117,7 +120,7 @@ func (e *environment) collectorURL(signal, file string) string {
 	return (&url.URL{Scheme: u.Scheme, Host: u.Host, Path: u.Path}).String()
 }
 
-// exportsOTLP reports whether a list of exporters is unset or includes OTLP.
+// exportsOTLP reports whether the named variable, a list of exporters, is unset or includes OTLP.
 func (e *environment) exportsOTLP(name string) bool {
 	list := strings.ToLower(e.get(name))
 	for exporter := range strings.SplitSeq(list, ",") {
@@ -131,7 +134,7 @@ func (e *environment) exportsOTLP(name string) bool {
 	return list == ""
 }
 
-// attribute returns one value of OTEL_RESOURCE_ATTRIBUTES.
+// attribute returns the value of key in OTEL_RESOURCE_ATTRIBUTES.
 func (e *environment) attribute(key string) (value string) {
 	for pair := range strings.SplitSeq(e.get("OTEL_RESOURCE_ATTRIBUTES"), ",") {
 		if k, v, _ := strings.Cut(pair, "="); strings.TrimSpace(k) == key {
@@ -141,11 +144,11 @@ func (e *environment) attribute(key string) (value string) {
 	return value
 }
 
-// sampler is a value of OTEL_TRACES_SAMPLER.
+// sampler describes the behavior that a value of OTEL_TRACES_SAMPLER selects.
 type sampler struct {
 	ratio       float64
 	parentBased bool
-	off         bool // not even failed spans are exported
+	off         bool // export no spans, not even failed ones
 }
 
 var samplers = map[string]sampler{
@@ -159,7 +162,7 @@ var samplers = map[string]sampler{
 
 func (e *environment) sampler(file *float64) sampler {
 	if file != nil {
-		// 0 and 1 mean none and all, whatever a caller has decided.
+		// A ratio of 0 or 1 overrides the sampling decision of the parent span.
 		return sampler{ratio: *file, parentBased: *file > 0 && *file < 1}
 	}
 	name := e.choice("OTEL_TRACES_SAMPLER", slices.Sorted(maps.Keys(samplers))...)
@@ -177,7 +180,7 @@ func (e *environment) sampler(file *float64) sampler {
 	return selected
 }
 
-// withDefaultPath adds the path of a signal to an address that has none.
+// withDefaultPath sets the path of the URL address if it does not have one.
 func withDefaultPath(address, path string) string {
 	u, err := url.Parse(address)
 	if err != nil || u.Path != "" && u.Path != "/" {

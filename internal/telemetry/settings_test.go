@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// fakeEnv returns a getenv for words like SERVICE_NAME=x, which leave out the prefix OTEL_.
+// fakeEnv returns a getenv function for space-separated assignments such as "SERVICE_NAME=x". It adds the prefix OTEL_
+// to each name.
 func fakeEnv(assignments string) func(string) string {
 	values := make(map[string]string)
 	for assignment := range strings.FieldsSeq(assignments) {
@@ -117,7 +118,7 @@ func FuzzResolve(f *testing.F) {
 			t.Fatalf("got %+v", s)
 		}
 		for _, address := range []string{s.Traces, s.Metrics, s.Logs} {
-			// The SDK replaces a URL that it cannot parse by its own default.
+			// The SDK would fall back to its default URL if it could not parse this one.
 			if u, err := url.Parse(address); address != "" && (err != nil || u.Hostname() == "" || u.Path == "") {
 				t.Fatalf("%q is no collector: %v", address, err)
 			}

@@ -6,7 +6,7 @@ import (
 	semconv "go.opentelemetry.io/otel/semconv/v1.43.0"
 )
 
-// Source identifies the node in everything that it exports.
+// Source identifies the node in all exported telemetry.
 type Source struct {
 	Service, Version      string
 	Region, Cluster, Node string

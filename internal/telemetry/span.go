@@ -12,11 +12,11 @@ import (
 	"go.opentelemetry.io/otel/trace/embedded"
 )
 
-// maxUnsampledAttributes bounds what an unsampled span remembers.
+// maxUnsampledAttributes limits the number of attributes, and of errors, that an unsampled span stores.
 const maxUnsampledAttributes = 32
 
-// provider and tracer put the sampling decision in front of the SDK, because
-// the SDK allocates a full span for everything that might be exported later.
+// provider and tracer make the sampling decision before calling the SDK, because the SDK allocates a full span for
+// every operation that might be exported later.
 type provider struct {
 	embedded.TracerProvider
 	tracing *Tracing
@@ -33,7 +33,7 @@ func (p provider) Tracer(name string, options ...trace.TracerOption) trace.Trace
 type tracer struct {
 	embedded.Tracer
 	tracing *Tracing
-	sdk     trace.Tracer // nil: nothing is exported
+	sdk     trace.Tracer // nil if export is disabled
 }
 
 func (t *tracer) Start(ctx context.Context, name string, options ...trace.SpanStartOption) (context.Context, trace.Span) {
@@ -68,8 +68,8 @@ func (t *tracer) Start(ctx context.Context, name string, options ...trace.SpanSt
 	return trace.ContextWithSpan(ctx, span), span
 }
 
-// unsampledSpan is a span of a trace that is not sampled. It becomes an SDK span at
-// its end, with its own ids and times, if it ends with an error.
+// unsampledSpan is a lightweight span in a trace that is not sampled. If it ends with an error, it is converted to an
+// SDK span with the same IDs and timestamps.
 type unsampledSpan struct {
 	embedded.Span
 	tracer  *tracer
@@ -87,7 +87,7 @@ type unsampledSpan struct {
 	ended      bool                 // guarded by mu
 }
 
-// End forgets the span, or exports it if it failed.
+// End exports the span if it failed, and discards it otherwise.
 func (s *unsampledSpan) End(options ...trace.SpanEndOption) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -113,13 +113,13 @@ func (s *unsampledSpan) End(options ...trace.SpanEndOption) {
 	span.End(options...)
 }
 
-// SpanContext returns the ids of the span; its sampled flag is off.
+// SpanContext returns the IDs of the span, with the sampled flag unset.
 func (s *unsampledSpan) SpanContext() trace.SpanContext { return s.context }
 
-// IsRecording is false: callers may skip work that only feeds a span.
+// IsRecording returns false, so that callers can skip work that is only needed for tracing.
 func (s *unsampledSpan) IsRecording() bool { return false }
 
-// SetStatus remembers an error, as the SDK would.
+// SetStatus records whether the span failed, and why.
 func (s *unsampledSpan) SetStatus(code codes.Code, reason string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -131,7 +131,7 @@ func (s *unsampledSpan) SetStatus(code codes.Code, reason string) {
 	}
 }
 
-// RecordError remembers the type of the error; its text may name a person.
+// RecordError records only the type of err, because its message may contain personal data.
 func (s *unsampledSpan) RecordError(err error, _ ...trace.EventOption) {
 	if err == nil {
 		return
@@ -143,7 +143,7 @@ func (s *unsampledSpan) RecordError(err error, _ ...trace.EventOption) {
 	}
 }
 
-// SetAttributes remembers up to 32 attributes.
+// SetAttributes stores attributes, up to a total of 32.
 func (s *unsampledSpan) SetAttributes(attrs ...attribute.KeyValue) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -158,21 +158,21 @@ func (s *unsampledSpan) SetName(name string) {
 	s.name = name
 }
 
-// AddEvent is not kept for a span that is not sampled.
+// AddEvent does nothing, because unsampled spans do not store events.
 func (s *unsampledSpan) AddEvent(string, ...trace.EventOption) {}
 
-// AddLink is not kept for a span that is not sampled.
+// AddLink does nothing, because unsampled spans do not store links.
 func (s *unsampledSpan) AddLink(trace.Link) {}
 
-// TracerProvider returns the provider that made the span.
+// TracerProvider returns the provider that created the span.
 func (s *unsampledSpan) TracerProvider() trace.TracerProvider {
 	return provider{tracing: s.tracer.tracing}
 }
 
-// idsKey carries a trace.SpanContextConfig to contextIDGenerator.
+// idsKey is the context key for the trace.SpanContextConfig that contextIDGenerator reads.
 type idsKey struct{}
 
-// contextIDGenerator lets the SDK use the ids that the tracer decided on.
+// contextIDGenerator makes the SDK use the IDs that the tracer stored in the context.
 type contextIDGenerator struct{}
 
 func (contextIDGenerator) NewIDs(ctx context.Context) (trace.TraceID, trace.SpanID) {

@@ -16,48 +16,47 @@ import (
 	"domicile/internal/egress"
 )
 
-// TraceConfig says where spans go. With neither Endpoint nor File, trace ids
-// are still made (logs use them) and no span is kept.
+// TraceConfig configures span export. If neither Endpoint nor File is set, spans are discarded, but trace IDs are still
+// generated for the logs.
 type TraceConfig struct {
 	Endpoint    string  // full URL for OTLP/HTTP
-	File        string  // development and tests: JSON lines, one span a line
-	Sample      float64 // fraction [0, 1] of traces exported; error spans always are
-	ParentBased bool    // in a continued trace, the caller's decision replaces Sample
+	File        string  // file for spans as JSON lines; for development and tests
+	Sample      float64 // fraction of traces to export, in [0, 1]; failed spans are always exported
+	ParentBased bool    // use the caller's sampling decision instead of Sample in continued traces
 	Source      Source
 
-	// Log receives export failures; nil discards them.
+	// Log receives export failures. If it is nil, they are discarded.
 	Log *slog.Logger
 }
 
-// Tracing owns the span pipeline of a process.
+// Tracing manages the span pipeline of a process.
 //
-// The sampling decision is made once per trace from its id. Spans of sampled
-// traces are the SDK's. Spans of other traces are small records that remember
-// enough to be exported after all if they end with an error status, so an
-// unsampled request that succeeds costs well under a microsecond.
+// The sampling decision is made once per trace, based on the trace ID. Sampled traces use the SDK's spans. Other traces
+// use lightweight spans that store just enough to be exported if they end with an error status, so an unsampled request
+// that succeeds costs well under a microsecond.
 type Tracing struct {
-	provider    *sdktrace.TracerProvider // nil: nothing is exported
+	provider    *sdktrace.TracerProvider // nil if export is disabled
 	file        *os.File
 	threshold   uint64
 	parentBased bool
 	log         *slog.Logger
 }
 
-// How long a collector may be down, as during a restart, before spans are dropped. They wait in a queue of maxQueuedSpans; when it is full,
-// new ones are dropped.
+// These settings determine how long a collector can be down, for example during a restart, before spans are dropped. In
+// the meantime, up to maxQueuedSpans spans are queued. New spans are dropped while the queue is full.
 const (
-	attemptTimeout    = 10 * time.Second // for one try
-	initialRetryDelay = time.Second      // pause before the second try
-	maxRetryDelay     = 10 * time.Second // pause between later ones
-	maxRetryTime      = time.Minute      // from the first try to the last
+	attemptTimeout    = 10 * time.Second // timeout of a single attempt
+	initialRetryDelay = time.Second      // delay before the first retry
+	maxRetryDelay     = 10 * time.Second // maximum delay between retries
+	maxRetryTime      = time.Minute      // time from the first attempt to the last
 	maxQueuedSpans    = 8192
 
-	// exportTimeout covers all tries, so that it never cuts one short. Pauses can be up to 50 % longer.
+	// exportTimeout is long enough for all attempts to finish. Jitter can lengthen a retry delay by up to 50%.
 	exportTimeout = maxRetryTime + 2*maxRetryDelay + attemptTimeout
 )
 
-// NewTracing builds the pipeline. The context bounds the set-up of the
-// exporter only. Call Shutdown at the end.
+// NewTracing creates the span pipeline. ctx applies only to setting up the exporter. The caller must call Shutdown when
+// done.
 func NewTracing(ctx context.Context, cfg TraceConfig) (*Tracing, error) {
 	t := &Tracing{threshold: samplingThreshold(cfg.Sample), parentBased: cfg.ParentBased, log: cfg.Log}
 	if t.log == nil {
@@ -75,7 +74,7 @@ func NewTracing(ctx context.Context, cfg TraceConfig) (*Tracing, error) {
 		return t, nil
 	}
 	t.provider = sdktrace.NewTracerProvider(
-		sdktrace.WithSampler(sdktrace.AlwaysSample()), // tracer.Start decided already
+		sdktrace.WithSampler(sdktrace.AlwaysSample()), // tracer.Start makes the sampling decision
 		sdktrace.WithIDGenerator(contextIDGenerator{}),
 		sdktrace.WithResource(cfg.Source.resource()),
 		sdktrace.WithBatcher(&scrubber{next: exporter, collector: collector, failures: failureLog{subject: "spans", log: t.log}},
@@ -113,14 +112,13 @@ func (t *Tracing) newExporter(ctx context.Context, cfg TraceConfig, collector eg
 	return exporter, nil
 }
 
-// Provider is the OpenTelemetry tracer provider of the process, to be handed
-// to packages; it is not installed globally.
+// Provider returns the OpenTelemetry tracer provider to pass to other packages. It is not installed globally.
 func (t *Tracing) Provider() trace.TracerProvider { return provider{tracing: t} }
 
-// Tracer names the package that makes spans.
+// Tracer returns a tracer for the named package.
 func (t *Tracing) Tracer(pkg string) trace.Tracer { return t.Provider().Tracer(pkg) }
 
-// Flush exports what has ended so far.
+// Flush exports all spans that have ended.
 func (t *Tracing) Flush(ctx context.Context) error {
 	if t.provider == nil {
 		return nil
@@ -128,8 +126,8 @@ func (t *Tracing) Flush(ctx context.Context) error {
 	return t.provider.ForceFlush(ctx)
 }
 
-// Shutdown exports the remaining spans, until ctx ends, and closes the pipeline. An unreachable collector is logged, and is not an
-// error.
+// Shutdown exports the remaining spans and closes the pipeline. If ctx is done first, for example because the collector
+// is unreachable, Shutdown logs a warning instead of returning an error.
 func (t *Tracing) Shutdown(ctx context.Context) error {
 	if t.provider == nil {
 		return nil
@@ -148,7 +146,8 @@ func (t *Tracing) Shutdown(ctx context.Context) error {
 	return err
 }
 
-// samplingThreshold maps a fraction to a bound on traceNumber: numbers below it are in.
+// samplingThreshold converts a sample rate to a threshold. A trace is sampled if its traceNumber is below the
+// threshold.
 func samplingThreshold(fraction float64) uint64 {
 	switch {
 	case fraction >= 1:
@@ -160,8 +159,8 @@ func samplingThreshold(fraction float64) uint64 {
 	}
 }
 
-// traceNumber is the 63-bit number that OpenTelemetry's ratio sampler derives
-// from a trace id, so that all services agree.
+// traceNumber returns the 63-bit number that OpenTelemetry's ratio sampler derives from a trace ID, so that all
+// services sample the same traces.
 func traceNumber(id trace.TraceID) uint64 {
 	return binary.BigEndian.Uint64(id[8:16]) >> 1
 }

@@ -20,8 +20,8 @@ import (
 	"go.opentelemetry.io/otel/trace"
 )
 
-// open starts tracing into a file; the returned function shuts it down and
-// reads the spans by name.
+// openTracing starts tracing to a file. The returned function shuts tracing down and returns the exported spans by
+// name.
 func openTracing(t *testing.T, sample float64) (*Tracing, func() map[string]spanLine) {
 	t.Helper()
 	file := t.TempDir() + "/spans.jsonl"
@@ -201,7 +201,7 @@ func TestTracing_exportsToCollector(t *testing.T) {
 	}
 }
 
-// TestTracing_scrubsErrorsFromSampledSpans is the SDK's own RecordError, which keeps the text.
+// Sampled spans use the SDK's RecordError, which stores the error message. The message must be removed before export.
 func TestTracing_scrubsErrorsFromSampledSpans(t *testing.T) {
 	var body atomic.Pointer[[]byte]
 	collector := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
@@ -230,7 +230,7 @@ func TestNewTracing_badFile(t *testing.T) {
 	}
 }
 
-// A collector that is restarted loses no spans: they are sent again.
+// No spans are lost when the collector restarts, because the export is retried.
 func TestTracing_retriesUntilCollectorRecovers(t *testing.T) {
 	var attempts atomic.Int32
 	got := make(chan []byte, 1)
@@ -262,7 +262,7 @@ func TestTracing_retriesUntilCollectorRecovers(t *testing.T) {
 	}
 }
 
-// A node that stops while the collector is away stops well, and says what it lost.
+// If the collector is down, Shutdown still succeeds and logs that spans were lost.
 func TestTracing_shutdownWithoutCollector(t *testing.T) {
 	requests := make(chan struct{}, 100)
 	collector := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {

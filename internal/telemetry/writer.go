@@ -17,24 +17,22 @@ const (
 // errWriterClosed is returned by Write after Close.
 var errWriterClosed = errors.New("log writer is closed")
 
-// WriterConfig sizes a BufferedWriter; the zero value is usable.
+// WriterConfig configures a BufferedWriter. The zero value uses the defaults.
 type WriterConfig struct {
-	Bytes      int           // buffered bytes before lines are dropped; 0 = 1 MiB
-	FlushEvery time.Duration // longest time a line waits; 0 = 250 ms, at most 1 s
+	Bytes      int           // buffer size, beyond which lines are dropped; default 1 MiB
+	FlushEvery time.Duration // maximum delay before a flush; default 250 ms, at most 1 s
 }
 
-// BufferedWriter collects lines in memory and writes them to a sink from its
-// own goroutine, so that a request never waits for a disk or a pipe. When the
-// sink falls behind by more than the buffer, whole lines are dropped and
-// counted. Safe for concurrent use.
+// BufferedWriter buffers lines in memory and writes them to a sink from its own goroutine, so that requests never wait
+// for a disk or a pipe. If the buffer fills up, whole lines are dropped and counted. It is safe for concurrent use.
 type BufferedWriter struct {
 	sink     io.Writer
 	limit    int
 	interval time.Duration
 	dropped  atomic.Uint64
 
-	wake     chan struct{} // the buffer is no longer empty
-	flushNow chan struct{} // flush without waiting out the interval
+	wake     chan struct{} // signals that the buffer is no longer empty
+	flushNow chan struct{} // requests a flush before the interval has elapsed
 	stop     chan struct{}
 	done     chan struct{}
 
@@ -47,8 +45,8 @@ type BufferedWriter struct {
 	err     error  // first sink error; guarded by flushMu
 }
 
-// NewBufferedWriter starts the goroutine that drains into sink. Close it to
-// write what is left.
+// NewBufferedWriter returns a BufferedWriter and starts the goroutine that writes to sink. Call Close to flush the
+// remaining lines.
 func NewBufferedWriter(sink io.Writer, cfg WriterConfig) *BufferedWriter {
 	if cfg.Bytes <= 0 {
 		cfg.Bytes = defaultBufferBytes
@@ -69,8 +67,8 @@ func NewBufferedWriter(sink io.Writer, cfg WriterConfig) *BufferedWriter {
 	return w
 }
 
-// Write buffers one line. It never blocks on the sink; a line that does not
-// fit is dropped whole, counted, and reported as written.
+// Write buffers one line and never blocks on the sink. If the line does not fit, Write drops it, counts it, and still
+// reports success.
 func (w *BufferedWriter) Write(line []byte) (int, error) {
 	w.mu.Lock()
 	if w.closed {
@@ -97,11 +95,11 @@ func (w *BufferedWriter) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-// Dropped counts the lines lost because the sink was too slow.
+// Dropped returns the number of lines that were dropped because the sink was too slow.
 func (w *BufferedWriter) Dropped() uint64 { return w.dropped.Load() }
 
-// Flush writes everything buffered so far and returns the first error that
-// the sink ever gave.
+// Flush writes all buffered lines. It returns the first error from the sink, even if that error occurred in an earlier
+// flush.
 func (w *BufferedWriter) Flush() error {
 	w.flushMu.Lock()
 	defer w.flushMu.Unlock()
@@ -121,8 +119,8 @@ func (w *BufferedWriter) Flush() error {
 	return w.err
 }
 
-// Close writes what is left, waiting for the sink, and stops the goroutine.
-// Later writes fail. It does not close the sink.
+// Close stops the goroutine and flushes the remaining lines, blocking until the sink accepts them. Later writes fail.
+// Close does not close the sink.
 func (w *BufferedWriter) Close() error {
 	w.mu.Lock()
 	wasClosed := w.closed
@@ -152,7 +150,7 @@ func (w *BufferedWriter) run() {
 		case <-timer.C:
 		}
 		timer.Stop()
-		_ = w.Flush() // kept in w.err and returned by Close
+		_ = w.Flush() // the error is stored in w.err and returned by Close
 	}
 }
 

@@ -10,11 +10,11 @@ import (
 	"time"
 )
 
-// fakeSink is a destination that can be held up and told to fail.
+// fakeSink is a writer that can be made to block or fail.
 type fakeSink struct {
 	mu   sync.Mutex
 	buf  bytes.Buffer
-	gate chan struct{} // nil: never held up
+	gate chan struct{} // if non-nil, Write blocks until it is closed
 	err  error
 }
 
@@ -36,7 +36,7 @@ func (s *fakeSink) String() string {
 	return s.buf.String()
 }
 
-// eventually polls until ok or 5 s have passed.
+// eventually polls until ok returns true, and fails the test after 5 seconds.
 func eventually(t *testing.T, description string, ok func() bool) {
 	t.Helper()
 	deadline := time.Now().Add(5 * time.Second)

@@ -1,4 +1,6 @@
-// Package textfile reads small text files, such as configurations, secrets, certificates and schemas, as any editor saves
-// them: with a byte-order mark, in UTF-16, and with any line endings.
-// It never quotes the content of a file: errors have the path and the cause.
+// Package textfile reads small text files, such as configuration files, secrets, certificates and schemas. It accepts
+// the formats that common editors produce, including byte-order marks, UTF-16 and all kinds of line endings.
+//
+// Errors give the path and the cause. They never quote a file's content, except for a duplicate JSON key or a single
+// offending character.
 package textfile

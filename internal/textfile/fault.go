@@ -11,7 +11,7 @@ import (
 	"unicode/utf8"
 )
 
-// expectations maps the end of a decoder's error to what the JSON needs there.
+// expectations maps the suffix of a JSON decoder error to a description of the expected input.
 var expectations = []struct{ suffix, want string }{
 	{"after top-level value", "nothing more, as the JSON is complete before it"},
 	{"looking for beginning of object key string", `a name in "double quotes"`},
@@ -24,9 +24,10 @@ var expectations = []struct{ suffix, want string }{
 	{`in \u hexadecimal character escape`, `four hexadecimal digits behind \u`},
 }
 
-// CheckJSON reports where a text is not valid JSON, and what is expected there. The message follows the file's name: "is no JSON: …".
+// CheckJSON returns an error if text is not valid JSON or has a duplicate key. The error gives the position and what
+// was expected there. Its message, such as "is not valid JSON: …", is meant to follow the file name.
 func CheckJSON(text []byte) error {
-	if !utf8.Valid(text) { // characters would be lost silently
+	if !utf8.Valid(text) { // the decoder would silently replace invalid bytes
 		valid := strings.ToValidUTF8(string(text), "\x00")
 		return fmt.Errorf("is in another encoding from %s: save it as UTF-8", formatPosition(text, strings.IndexByte(valid, 0)))
 	}
@@ -53,17 +54,18 @@ func CheckJSON(text []byte) error {
 	return fmt.Errorf("is no JSON at %s: it needs %s%s", formatPosition(text, offset), want, syntaxHint(text[offset:]))
 }
 
-// checkDuplicateKeys finds a duplicate name in an object: the last value would win silently.
+// checkDuplicateKeys returns an error if an object has a duplicate key. The decoder would otherwise silently use the
+// last value.
 func checkDuplicateKeys(decoder *json.Decoder, text []byte) error {
 	type object struct {
-		names map[string]bool // nil: it is a list
-		value bool            // the next token is the value of a name
+		names map[string]bool // nil for an array
+		value bool            // whether the next token is a value, not a key
 	}
 	var stack []*object
 	for {
 		token, err := decoder.Token()
 		if err != nil {
-			return nil //nolint:nilerr // the text is JSON, and this is its end
+			return nil // the text is valid JSON, so this is EOF
 		}
 		delimiter, _ := token.(json.Delim)
 		if delimiter == '}' || delimiter == ']' {
@@ -89,14 +91,15 @@ func checkDuplicateKeys(decoder *json.Decoder, text []byte) error {
 	}
 }
 
-// formatPosition returns the line and column of a byte, as editors count them.
+// formatPosition converts a byte offset to a line and column, both starting at 1. Columns are counted in characters.
 func formatPosition(text []byte, offset int) string {
 	before := text[:offset]
 	line := bytes.LastIndexByte(before, '\n') + 1
 	return fmt.Sprintf("line %d, column %d", bytes.Count(before, []byte("\n"))+1, utf8.RuneCount(before[line:])+1)
 }
 
-// syntaxHint names the first character of a text, if it is invisible or easy to mistake.
+// syntaxHint returns a hint to append to a syntax error if text starts with a character that is invisible or indicates
+// a common mistake. Otherwise it returns "".
 func syntaxHint(text []byte) string {
 	r, _ := utf8.DecodeRune(text)
 	switch {
@@ -116,7 +119,7 @@ func syntaxHint(text []byte) string {
 	return ""
 }
 
-// isInvisible reports whether a character is invisible.
+// isInvisible reports whether r is white space or a Unicode format character.
 func isInvisible(r rune) bool { return unicode.IsSpace(r) || unicode.Is(unicode.Cf, r) }
 
 func describeRune(r rune) string {
@@ -129,8 +132,9 @@ func describeRune(r rune) string {
 	return fmt.Sprintf("an invisible character (%U)", r)
 }
 
-// ExplainYAML extends a YAML error if the text is indented or separated with a character that only looks like a space. The parser's own
-// message then names another cause, or two names that look alike.
+// ExplainYAML adds a hint to a YAML error if the text has invalid UTF-8, a Markdown code fence, or a character that
+// only looks like a space. In these cases, the parser's own message points to the wrong cause or shows two keys that
+// look identical.
 func ExplainYAML(text []byte, err error) error {
 	if err == nil {
 		return nil
@@ -151,8 +155,8 @@ func ExplainYAML(text []byte, err error) error {
 	return err
 }
 
-// findSpaceLookalike returns the first look-alike of a space in a position where YAML needs a real one: before the text of a line, around its
-// first colon, after its dash or at its end. 0: there is none.
+// findSpaceLookalike returns the first character that looks like a space and appears where YAML requires a real one: in
+// the indentation, after a list dash, around the first colon, or at the end of the line. It returns 0 if there is none.
 func findSpaceLookalike(line string) rune {
 	line = strings.TrimSuffix(line, "\r")
 	content := strings.TrimLeftFunc(line, isInvisible)
@@ -171,14 +175,15 @@ func findSpaceLookalike(line string) rune {
 		spaces += text[:len(text)-len(inner)] + inner[len(strings.TrimRightFunc(inner, isInvisible)):]
 	}
 	for _, r := range spaces {
-		if r != ' ' && (r != '\t' || tabIndented) { // a tab also separates a name from its value
+		if r != ' ' && (r != '\t' || tabIndented) { // a tab is allowed between a key and its value
 			return r
 		}
 	}
 	return 0
 }
 
-// SingleLine returns the text of a one-line file, such as a token, without surrounding invisible characters.
+// SingleLine returns the content of a single-line file, such as a token file, with surrounding invisible characters
+// trimmed. It returns an error if the rest contains a line break or a control or format character.
 func SingleLine(text []byte) (string, error) {
 	line := strings.TrimFunc(string(text), isInvisible)
 	if lines := strings.Count(line, "\n") + 1; lines > 1 {

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestCheckJSON_explainsSyntaxErrors: people learn where to look, and for what.
+// Errors give the position of the problem and what was expected there.
 func TestCheckJSON_explainsSyntaxErrors(t *testing.T) {
 	for text, want := range map[string]string{
 		"{\n  \"mode\": \"auto\"\n  \"roles\": []\n}": `is no JSON at line 3, column 3: it needs a comma or } behind the value before it`,

@@ -12,13 +12,14 @@ import (
 	"unicode/utf8"
 )
 
-// MaxSize bounds a file, in bytes.
+// MaxSize is the maximum file size in bytes.
 const MaxSize = 1 << 20
 
-// Read reads a file that anyone may see, such as a certificate, and returns its text as Decode does.
+// Read reads a file that is not secret, such as a certificate, and decodes it with Decode.
 func Read(path string) ([]byte, error) { return read(path, func(fs.FileMode) error { return nil }) }
 
-// ReadPrivate is Read for secrets: it refuses a file that users other than its owner and group can access.
+// ReadPrivate is like Read, but rejects a file that is accessible to users other than its owner and group. Use it for
+// secrets.
 func ReadPrivate(path string) ([]byte, error) {
 	return read(path, func(mode fs.FileMode) error {
 		if mode&0o007 != 0 {
@@ -28,7 +29,8 @@ func ReadPrivate(path string) ([]byte, error) {
 	})
 }
 
-// read checks the mode of the open file, so that it cannot change between the check and the read.
+// read opens and reads a file. It checks the mode after opening, so that the file cannot be swapped between the check
+// and the read.
 func read(path string, checkMode func(fs.FileMode) error) ([]byte, error) {
 	file, err := os.Open(path)
 	if errors.Is(err, fs.ErrPermission) {
@@ -48,7 +50,7 @@ func read(path string, checkMode func(fs.FileMode) error) ([]byte, error) {
 	return ReadFrom(file, path)
 }
 
-// ReadFrom reads a text from a stream, such as standard input; name is for errors.
+// ReadFrom reads and decodes text from a stream, such as standard input. name identifies the stream in errors.
 func ReadFrom(in io.Reader, name string) ([]byte, error) {
 	raw, err := io.ReadAll(io.LimitReader(in, MaxSize+1))
 	if err != nil {
@@ -64,7 +66,7 @@ func ReadFrom(in io.Reader, name string) ([]byte, error) {
 	return text, nil
 }
 
-// ReadFileOrStdin is Read, and From standard input where the path is "-".
+// ReadFileOrStdin is like Read, but reads from stdin if path is "-".
 func ReadFileOrStdin(path string, stdin io.Reader) ([]byte, error) {
 	if path == "-" {
 		return ReadFrom(stdin, "standard input")
@@ -74,9 +76,9 @@ func ReadFileOrStdin(path string, stdin io.Reader) ([]byte, error) {
 
 var errUTF16 = errors.New("is broken UTF-16: save it as UTF-8")
 
-// Decode returns a text without its byte-order mark, and in UTF-8 where the mark says UTF-16. Lone carriage
-// returns become line ends; other bytes stay as they are.
-// Zero bytes are refused: that is UTF-16 or UTF-32 without a mark that names it, or no text.
+// Decode strips the byte-order mark from raw, and converts the text to UTF-8 if the mark indicates UTF-16. If the text
+// has no newlines, carriage returns are converted to newlines. Other bytes are unchanged. Decode rejects zero bytes,
+// which indicate UTF-32, UTF-16 without a byte-order mark, or binary data.
 func Decode(raw []byte) ([]byte, error) {
 	if text, marked := bytes.CutPrefix(raw, []byte("\xEF\xBB\xBF")); marked {
 		raw = text

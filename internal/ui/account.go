@@ -2,17 +2,17 @@ package ui
 
 import "time"
 
-// Account is the page on which people manage their own account.
+// Account is the page on which users manage their own account.
 type Account struct {
 	Frame
 	Sessions []Session
-	Phone    *Phone // nil: the region knows no telephone numbers
-	Sent     bool   // a code is on its way to the telephone
-	Keys     bool   // the person has passkeys and codes to manage here
+	Phone    *Phone // nil if the region does not support phone numbers
+	Sent     bool   // a confirmation code was sent to the phone
+	Keys     bool   // the user can manage passkeys and recovery codes
 	Notice   string
 }
 
-// Session is one of the person's signed-in browsers.
+// Session is a browser in which the user is signed in.
 type Session struct {
 	ID      string
 	Browser string
@@ -22,11 +22,11 @@ type Session struct {
 	Current bool
 }
 
-// Phone is the person's telephone number.
+// Phone is the user's phone number.
 type Phone struct {
-	Number    string // what applications get
+	Number    string // number that applications receive
 	Confirmed bool
-	Own       string // what the person chose
+	Own       string // number that the user entered
 	MayChange bool
 }
 

@@ -1,30 +1,31 @@
 package ui
 
-// LeaveApplication asks whether to sign out, because an application wants it.
+// LeaveApplication is the page that asks the user to confirm a sign-out that an application requested.
 type LeaveApplication struct {
 	Frame
-	Name        string // of the person; empty: unknown
-	Application string // its name; empty: none that is known here
-	Elsewhere   bool   // the session is not this browser's
-	Action      string // where the answer goes
-	Back        string // where to go on without signing out; empty: to our own page
+	Name        string // user's name; empty if unknown
+	Application string // application name; empty if unknown
+	Elsewhere   bool   // the session belongs to another browser
+	Action      string // URL that the form is submitted to
+	Back        string // URL to continue to without signing out; empty for the home page
 	Hidden      []Field
 }
 
 func (LeaveApplication) template() string { return "leave.html" }
 
-// ChooseAccount asks which account to use, because an application expects somebody other than the signed-in person.
+// ChooseAccount is the page that asks which account to use when an application expects a different user than the one
+// who is signed in.
 type ChooseAccount struct {
 	Frame
-	Application  string // its name
-	Expected     string // the address that it expects; empty: it named none
-	Organization string // the one that it asks for, if the person is of another
-	Unknown      bool   // it asks for an organization that is not in this region
-	Person       string // who is signed in
-	Own          string // and their organization
-	Switch       string // where the other account signs in
-	Stay         string // where the person continues with this account; empty: they cannot
-	Back         string // the way back to the application, without a sign-in
+	Application  string // application name
+	Expected     string // email address that the application expects, if any
+	Organization string // requested organization, if it is not the user's
+	Unknown      bool   // the requested organization is not in this region
+	Person       string // signed-in user
+	Own          string // organization of the signed-in user
+	Switch       string // URL to sign in with the other account
+	Stay         string // URL to continue with this account; empty if not allowed
+	Back         string // URL to return to the application without signing in
 }
 
 func (ChooseAccount) template() string { return "who.html" }

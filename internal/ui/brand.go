@@ -11,43 +11,44 @@ import (
 	"domicile/internal/message"
 )
 
-// Brand is the name, logo and color of a region or of one organization, on pages and in mails. It is immutable.
+// Brand is the name, logo and color of a region or an organization, as shown on pages and in emails. It is immutable.
 type Brand struct {
 	Name    string
-	Color   string // of buttons, as "#1f6153"
-	OnColor string // of their text
-	Support string // address of help; empty: none
-	Mark    string // address of the logo; empty: ours, or none with Own
-	Icon    string // address of the icon of the browser's tab; empty: ours
-	Sheet   string // address of the style sheet with the colours; empty: ours are in the one of all pages
+	Color   string // button color, such as "#1f6153"
+	OnColor string // color of the text on buttons
+	Support string // support URL, if any
+	Mark    string // logo URL; if empty, Domicile's logo is shown unless Own is set
+	Icon    string // favicon URL; empty for the default
+	Sheet   string // URL of the style sheet with the brand's colors; empty for the default colors
 
-	Own      bool // name and logo are an organization's
+	Own      bool // the name and logo belong to an organization
 	Wordmark bool // the logo replaces the name
 	Logo     Logo
 
 	assets assets
 }
 
-// BrandSettings are the operator's settings for a brand. Empty ones default to Domicile's for a region, and to the region's for an
-// organization.
+// BrandSettings are the operator's settings for a brand. Empty fields default to Domicile's brand for a region, and to
+// the region's brand for an organization.
 type BrandSettings struct {
 	Name    string
 	Color   string // "#1f6153"
-	Support string // https: or mailto:
-	Logo    string // the bytes of an SVG, PNG or JPEG file
+	Support string // https: or mailto: URL
+	Logo    string // contents of an SVG, PNG or JPEG file
 }
 
 // Domicile is the default brand.
 var Domicile = &Brand{Name: "Domicile", Color: "#1f6153", OnColor: "#ffffff"}
 
-// BrandsRoot is where the assets of an organization's brand are expected to be served, below its id.
+// BrandsRoot is the URL path under which the assets of organization brands must be served, in a subdirectory for each
+// organization ID.
 const BrandsRoot = StaticRoot + "brands/"
 
 const maxBrandName = 60 // characters
 
-// BrandError says what is wrong with one of the choices.
+// BrandError describes an invalid field of BrandSettings.
 type BrandError struct {
-	Field   string // as the configuration and the API call it
+	Field   string // field name in the configuration and the API
 	message message.Message
 }
 
@@ -61,11 +62,12 @@ func newBrandError(field, format string, values ...any) error {
 	return &BrandError{field, message.New(format, values...)}
 }
 
-// NewBrand makes the brand of a region, or returns a *BrandError.
+// NewBrand returns the brand of a region. If a setting is invalid, the error is a *BrandError.
 func NewBrand(c BrandSettings) (*Brand, error) { return Domicile.withSettings(c, StaticRoot) }
 
-// ForOrganization returns the brand of one of the region's organizations, by its id and name. Name and logo go together, so that a customer's name
-// never appears beside the operator's logo.
+// ForOrganization returns the brand of the organization with the given ID and name, using the region's brand b for
+// defaults. The name and logo are replaced together, so that a customer's name never appears beside the operator's
+// logo.
 func (b *Brand) ForOrganization(id, name string, c BrandSettings) *Brand {
 	own, err := b.withSettings(c, BrandsRoot+url.PathEscape(id)+"/")
 	if err != nil { // an archive may contain invalid values
@@ -82,7 +84,7 @@ func (b *Brand) ForOrganization(id, name string, c BrandSettings) *Brand {
 	return own
 }
 
-// withSettings returns the brand with what was chosen. The assets that this adds are below root.
+// withSettings returns a copy of b with the settings applied. The URLs of any new assets start with root.
 func (b Brand) withSettings(c BrandSettings, root string) (*Brand, error) {
 	b.assets = newAssets(root)
 	if utf8.RuneCountInString(c.Name) > maxBrandName || strings.TrimSpace(c.Name) != c.Name || strings.ContainsFunc(c.Name, unicode.IsControl) {
@@ -110,13 +112,13 @@ func (b Brand) withSettings(c BrandSettings, root string) (*Brand, error) {
 	return &b, nil
 }
 
-// Asset finds an asset of the brand by the last element of its address.
+// Asset returns the brand's asset with the given file name, which is the last element of its URL.
 func (b *Brand) Asset(name string) (Asset, bool) {
 	asset, ok := b.assets.byName[name]
 	return asset, ok
 }
 
-// WithBrand returns a copy of a page that shows a brand. Every page has a Frame.
+// WithBrand returns a copy of page that uses brand b. It relies on every page type having a Frame field.
 func WithBrand(page Page, b *Brand) Page {
 	branded := reflect.New(reflect.TypeOf(page)).Elem()
 	branded.Set(reflect.ValueOf(page))

@@ -25,7 +25,7 @@ func TestNewBrand_rejectsInvalidSettings(t *testing.T) {
 	}
 }
 
-// Pages show what was chosen, as assets of ours.
+// Pages show the configured brand, and its logo and style sheet are served as assets.
 func TestNewBrand_appearsOnPages(t *testing.T) {
 	for _, logo := range []string{newPNG(t, 8), `<?xml version="1.0"?><!-- us --><svg xmlns="http://www.w3.org/2000/svg"/>`} {
 		b, err := NewBrand(BrandSettings{Name: `<b>Acme</b> & "Sons"`, Color: "#7a1fa2", Support: "mailto:help@acme.example", Logo: logo})
@@ -49,7 +49,8 @@ func TestNewBrand_appearsOnPages(t *testing.T) {
 	}
 }
 
-// An organization has the region's colour and help unless it has its own, and never half of the region's name and logo.
+// An organization inherits the region's color and support URL unless it has its own. It inherits the region's name and
+// logo either together or not at all.
 func TestBrand_organizationInheritsFromRegion(t *testing.T) {
 	region, err := NewBrand(BrandSettings{Name: "Harbour", Color: "#7a1fa2", Support: "https://harbour.example/help", Logo: newPNG(t, 8)})
 	if err != nil {

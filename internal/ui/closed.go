@@ -8,7 +8,7 @@ import (
 	"golang.org/x/net/html"
 )
 
-// Opens reports whether the visitor may open the page at an address, which may be relative to this one.
+// Opens reports whether the caller may open the page at address, which may be relative to the current page.
 func (c Console) Opens(address string) bool {
 	self, err := url.Parse(c.Self)
 	if err != nil || c.Closed == nil {
@@ -18,7 +18,8 @@ func (c Console) Opens(address string) bool {
 	return err != nil || to.Host != "" || !c.Closed(to.Path)
 }
 
-// removeForbiddenLinks removes the links that the visitor may not follow. Their text stays, unless they look like a button.
+// removeForbiddenLinks removes links to pages that the caller may not open. The text of a link is kept, unless the link
+// is styled as a button.
 func (c *Console) removeForbiddenLinks(page []byte) []byte {
 	if c.Closed == nil {
 		return page

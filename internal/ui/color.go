@@ -7,19 +7,19 @@ import (
 	"strings"
 )
 
-// color is red, green and blue, from 0 to 1.
+// color holds red, green and blue components, each from 0 to 1.
 type color [3]float64
 
 var (
 	white, black    = color{1, 1, 1}, color{}
-	lightBackground = color{0.96, 0.96, 0.95} // the darkest background of text in light mode
-	darkBackground  = color{0.10, 0.12, 0.12} // the lightest, in dark mode
+	lightBackground = color{0.96, 0.96, 0.95} // darkest background behind text in light mode
+	darkBackground  = color{0.10, 0.12, 0.12} // lightest background behind text in dark mode
 )
 
 const (
-	minTextContrast   = 4.5 // contrast of text (WCAG 2.2, 1.4.3)
-	targetContrast    = 6   // the contrast that we aim at, where we can choose
-	minButtonContrast = 1.5 // below which a button needs an edge to be seen
+	minTextContrast   = 4.5 // required by WCAG 2.2, 1.4.3
+	targetContrast    = 6   // used where the color can be adjusted freely
+	minButtonContrast = 1.5 // below this, a button needs a border to be visible
 )
 
 func parseColor(text string) (color, bool) {
@@ -30,8 +30,9 @@ func parseColor(text string) (color, bool) {
 	return color{float64(raw[0]) / 255, float64(raw[1]) / 255, float64(raw[2]) / 255}, true
 }
 
-// brandStyleSheet returns the style sheet for a colour. Links are darkened as far as needed, or lightened in dark mode. Buttons have the colour
-// itself, unless it would vanish in dark mode. The classes are for previews.
+// brandStyleSheet returns the style sheet for a brand color. Links are darkened as much as needed in light mode, and
+// lightened in dark mode. Buttons use the color unchanged, unless it has too little contrast in dark mode. The classes
+// in-light and in-dark are for previews.
 func brandStyleSheet(c color) []byte {
 	light, dark := c.mixToContrast(black, lightBackground, minTextContrast), c.mixToContrast(white, darkBackground, targetContrast)
 	darkVariables := formatCSSVariables(dark, dark, white, darkBackground)
@@ -52,7 +53,7 @@ func formatCSSVariables(accent, button, deeper, background color) string {
 		accent, accent.mix(deeper, 0.25), background.mix(button, 0.1), accent.textColor(), button, hover, edge, button.textColor())
 }
 
-// mixToContrast mixes in just enough of another colour to reach a contrast with a background.
+// mixToContrast mixes just enough of other into c to reach the wanted contrast with background.
 func (c color) mixToContrast(other, background color, wanted float64) color {
 	mixed := c
 	for share := 0.0; contrast(mixed, background) < wanted; share += 0.05 {
@@ -61,7 +62,8 @@ func (c color) mixToContrast(other, background color, wanted float64) color {
 	return mixed
 }
 
-// textColor returns white if it is readable on the colour, and otherwise black, which then always is.
+// textColor returns the color for text on a background of c. This is white if white has enough contrast. Otherwise it
+// is black, which then always has enough.
 func (c color) textColor() color {
 	if contrast(c, white) < minTextContrast {
 		return black
@@ -69,20 +71,20 @@ func (c color) textColor() color {
 	return white
 }
 
-// String returns the colour as CSS has it.
+// String returns the color in CSS hex notation.
 func (c color) String() string {
 	return fmt.Sprintf("#%02x%02x%02x", int(math.Round(c[0]*255)), int(math.Round(c[1]*255)), int(math.Round(c[2]*255)))
 }
 
-// mix returns the colour with a share of another one.
+// mix blends c with other. share is the proportion of other, from 0 to 1.
 func (c color) mix(other color, share float64) color {
 	for i := range c {
-		c[i] = math.Round((c[i]+(other[i]-c[i])*share)*255) / 255 // as CSS will have it
+		c[i] = math.Round((c[i]+(other[i]-c[i])*share)*255) / 255 // round to 8 bits, as in the CSS output
 	}
 	return c
 }
 
-// contrast is that of WCAG 2.2, from 1 to 21.
+// contrast returns the WCAG 2.2 contrast ratio of two colors, from 1 to 21.
 func contrast(a, b color) float64 {
 	x, y := a.luminance(), b.luminance()
 	return (max(x, y) + 0.05) / (min(x, y) + 0.05)

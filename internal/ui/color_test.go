@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// Whatever the colour is, links and the text of buttons can be read, in light and dark mode, also under the pointer.
+// For any brand color, links and button labels have enough contrast in light mode, in dark mode and on hover.
 func TestBrandStyleSheet_hasEnoughContrast(t *testing.T) {
 	variable := regexp.MustCompile(`--([a-z-]+): (#[0-9a-f]{6});`)
 	for rgb := range 1 << 12 {

@@ -1,16 +1,16 @@
 package ui
 
-// Connect asks an organization's owner whether an OAuth 2.0 client may have access to the organization's directory.
+// Connect is the page that asks an owner whether an OAuth 2.0 client may access the organization's directory.
 type Connect struct {
 	Frame
-	Client       string // its name
-	Organization string // its name
-	Host         string // where the answer goes
+	Client       string // client name
+	Organization string // organization name
+	Host         string // host that the browser is redirected to
 	Hidden       []Field
-	Notice       string // a sentence above the form; empty: none
+	Notice       string // optional message above the form
 }
 
-// Field is a value that a form carries along.
+// Field is a hidden form field.
 type Field struct{ Name, Value string }
 
 func (Connect) template() string { return "connect.html" }

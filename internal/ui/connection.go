@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// labels are the display names of the fields of a connection request, by their names in the API, for the owner's form and the operator's
-// review. They are followed by other names that the audit log and refusals use.
+// labels maps API names to display names. The first group has the fields of a connection request, for the owner's form
+// and the operator's review. The other groups have names that appear in the audit log and in error messages.
 var labels = map[string]string{
 	"issuer":                   "Issuer",
 	"client_id":                "Client ID",
@@ -133,12 +133,12 @@ var labels = map[string]string{
 	"directory_sync":            "Also request directory sync",
 }
 
-// valueLabels are the values that have their own labels.
+// valueLabels maps values of the fields client_secret and scim to display names.
 var valueLabels = map[string]string{
 	"changed": "new", "off": "disabled", "requested": "In review", "approved": "Approved", "active": "Enabled",
 }
 
-// Label returns the display name for a name in the API or the ledger, or the name itself if it has none.
+// Label returns the display name for a name from the API or the ledger, or the name itself if it has no label.
 func (l *Language) Label(name string) string {
 	if label, ok := labels[name]; ok {
 		return l.Text(label)
@@ -146,7 +146,7 @@ func (l *Language) Label(name string) string {
 	return l.TranslateText(name)
 }
 
-// FormatSetting returns the value of such a field as people read it; empty for none.
+// FormatSetting formats the value of a field for display. It returns "" for a nil value.
 func (l *Language) FormatSetting(field string, value any) string {
 	switch value := value.(type) {
 	case nil:

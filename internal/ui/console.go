@@ -8,36 +8,36 @@ import (
 	"time"
 )
 
-// Console is a page of the console: its content, and the navigation around it.
+// Console is a page of the console, including the navigation around its content.
 type Console struct {
 	Frame
-	File         string                 // of its template, below templates/console
-	Home         string                 // address of the first page
-	Organization string                 // its name; empty: a page about the region
-	Suspended    bool                   // the organization is
-	Person       string                 // who is signed in
-	Guest        bool                   // who has no account
-	Operator     bool                   // the visitor can also open the region's pages
-	Closed       func(path string) bool // whether the visitor may not open a page; nil: they may open all
+	File         string                 // template name in templates/console
+	Home         string                 // URL of the first page
+	Organization string                 // organization name; empty on region pages
+	Suspended    bool                   // the organization is suspended
+	Person       string                 // name of the signed-in user
+	Guest        bool                   // the caller uses a setup link and has no account
+	Operator     bool                   // the caller can also open the region's pages
+	Closed       func(path string) bool // reports whether a page is forbidden; nil if all are allowed
 	Menu         []Menu
-	Done         string                            // the result of the previous form; empty: there was none
-	Undo         string                            // address of the page that undoes it; empty: none
-	Faults       []FormError                       // why a form was refused; empty: none was
-	There        string                            // address of the page of the conflicting resource; empty: none
-	Typed        url.Values                        // of a form that was sent and is shown again
-	Keep         func(field, secret string) string // seals a secret that was typed, so that it stays with a refused form
-	Call         string                            // the equivalent API call, such as "GET /api/v1/…"
-	Data         any                               // one of the structs of package httpapi/pages
-	Content      template.HTML                     // the output of Render
+	Done         string                            // result of the previous form submission, if any
+	Undo         string                            // URL of the page that undoes the submission, if any
+	Faults       []FormError                       // errors of a rejected form
+	There        string                            // URL of the page of the conflicting resource, if any
+	Typed        url.Values                        // submitted values of a form that is shown again
+	Keep         func(field, secret string) string // seals a submitted secret, so that a rejected form can retain it
+	Call         string                            // equivalent API call, such as "GET /api/v1/…"
+	Data         any                               // template data, defined in package httpapi/pages
+	Content      template.HTML                     // set by Render
 }
 
-// Menu is one group of the navigation.
+// Menu is a group of links in the navigation.
 type Menu struct {
-	Title string // empty for the first
+	Title string // empty for the first group
 	Items []MenuItem
 }
 
-// MenuItem leads to a page.
+// MenuItem is a link in the navigation.
 type MenuItem struct {
 	Title   string
 	URL     string
@@ -46,14 +46,14 @@ type MenuItem struct {
 
 func (c Console) template() string { return "console/" + c.File + ".html" }
 
-// Problem reports whether a form was refused.
+// Problem reports whether a submitted form was rejected.
 func (c Console) Problem() bool { return len(c.Faults) > 0 }
 
-// Value returns the initial value of a field. Typed input is restored automatically.
+// Value returns the initial value of a field unchanged. Render restores any submitted input afterward.
 func (Console) Value(_, initial string) string { return initial }
 
-// fieldArgs describes a form field for the template of that name: its name in the API and, by key, "type", "begins" (the initial value),
-// "hint", "example" and "required".
+// fieldArgs builds the argument of the "field" template. name is the field's name in the API. options holds key-value
+// pairs, with the keys "type", "begins" (the initial value), "hint", "example" and "required".
 func fieldArgs(page Console, name, label string, options ...any) map[string]any {
 	args := map[string]any{"name": name, "label": label, "type": "text", "begins": ""}
 	for i := 0; i+1 < len(options); i += 2 {
@@ -63,7 +63,8 @@ func fieldArgs(page Console, name, label string, options ...any) map[string]any 
 	return args
 }
 
-// lastDay returns the last day before a time of the API: in a form, a day counts to its end.
+// lastDay returns the date of the last second before an RFC 3339 timestamp, or "" if the timestamp is invalid. A date
+// in a form means the end of that day.
 func lastDay(timestamp string) string {
 	end, err := time.Parse(time.RFC3339, timestamp)
 	if err != nil {
@@ -72,10 +73,10 @@ func lastDay(timestamp string) string {
 	return end.UTC().Add(-time.Second).Format(time.DateOnly)
 }
 
-// formatBytes writes a number of bytes with three digits at most.
+// formatBytes formats a number of bytes with at most three significant digits.
 func formatBytes(n uint64) string {
 	size, unit := float64(n), 0
-	for ; size >= 999.5 && unit < len(sizeUnits)-1; unit++ { // which would be written as 1e+03
+	for ; size >= 999.5 && unit < len(sizeUnits)-1; unit++ { // 999.5 would be formatted as 1e+03
 		size /= 1000
 	}
 	return fmt.Sprintf("%.3g %s", size, sizeUnits[unit])
@@ -88,7 +89,7 @@ func isSecret(field string) bool {
 	return strings.HasSuffix(field, "secret") || strings.Contains(field, "password")
 }
 
-// templateFuncs are what templates write values with.
+// templateFuncs are the template functions that do not depend on the language.
 var templateFuncs = map[string]any{
 	"field":    fieldArgs,
 	"join":     strings.Join,
@@ -99,6 +100,6 @@ var templateFuncs = map[string]any{
 	"sentence": ToSentence,
 	"iso":      func(t time.Time) string { return t.UTC().Format(time.RFC3339) },
 	"bytes":    formatBytes,
-	// lines is a list as a field of several lines has it.
+	// lines formats a list for a textarea, with one item per line.
 	"lines": func(lines []string) string { return strings.Join(lines, "\n") },
 }

@@ -12,18 +12,18 @@ import (
 	"golang.org/x/net/html"
 )
 
-// FormError is a validation error of a form.
+// FormError is a validation error in a submitted form.
 type FormError struct {
-	Field string // by its name in the API; empty: none in particular
-	Text  string // a sentence
-	At    string // id of the field in the page; empty: it has none. Render finds it.
+	Field string // field name in the API; empty if the error is about the whole form
+	Text  string // complete sentence
+	At    string // HTML ID of the field, set by Render; empty if the page has no such field
 }
 
-// completeForms adds to a page's forms what their template cannot know: the values of their fields and, for a refused form, the typed input and the error
-// at each field.
+// completeForms adds to the forms in page what their templates cannot know. Each form gets a digest of its field
+// values. A rejected form also gets the submitted input, and an error message next to each invalid field.
 func (c *Console) completeForms(l *Language, page []byte) []byte {
 	return rewriteForms(page, func(f *Form, before []byte, openDetails []int) []byte {
-		added := make(map[int]string) // markup behind a part
+		added := make(map[int]string) // markup to insert after the part with each index
 		if len(f.Fields()) > 0 && !f.hasDynamicRows() {
 			added[0] = hiddenField(fieldDigests, f.encodeDigests())
 		}
@@ -47,7 +47,8 @@ func hiddenField(name, value string) string {
 	return fmt.Sprintf(`<input type="hidden" name="%s" value="%s">`, name, html.EscapeString(value))
 }
 
-// expandDetails opens the elements that begin at these positions, so that their content is visible.
+// expandDetails adds the open attribute to the details elements that start at the given offsets, so that their content
+// is visible.
 func expandDetails(page []byte, offsets []int) []byte {
 	for _, offset := range slices.Backward(offsets) {
 		page = slices.Insert(page, offset+len("<details"), []byte(" open")...)
@@ -55,9 +56,9 @@ func expandDetails(page []byte, offsets []int) []byte {
 	return page
 }
 
-// restoreInput restores the typed input in the fields.
+// restoreInput fills the fields with the submitted values.
 func (f *Form) restoreInput(submitted url.Values) {
-	filled := make(map[string]int) // of several fields of a name, how many are filled
+	filled := make(map[string]int) // number of fields filled so far, by name
 	for _, c := range f.controls {
 		values, tag := submitted[c.name], &f.parts[c.start]
 		if c.kind == "checkbox" || c.kind == "radio" {
@@ -84,7 +85,7 @@ func (f *Form) restoreInput(submitted url.Values) {
 
 func (f *Form) selectOption(c *control, value string) {
 	if !slices.ContainsFunc(c.options, func(option int) bool { return f.optionValue(option) == value }) {
-		return // it was never offered, or is not any more
+		return // the value is not, or no longer, one of the options
 	}
 	for _, option := range c.options {
 		if f.parts[option].removeAttr("selected"); f.optionValue(option) == value {
@@ -93,7 +94,7 @@ func (f *Form) selectOption(c *control, value string) {
 	}
 }
 
-// setTextarea replaces the text of a field of several lines. A browser leaves out the first line break.
+// setTextarea replaces the content of a textarea. It adds a leading newline, because browsers drop the first one.
 func (f *Form) setTextarea(c *control, text string) {
 	text = "\n" + html.EscapeString(text)
 	if next := &f.parts[c.start+1]; next.kind == html.TextToken {
@@ -103,7 +104,8 @@ func (f *Form) setTextarea(c *control, text string) {
 	f.parts[c.start].raw = append(slices.Clip(f.parts[c.start].raw), text...)
 }
 
-// retainSecrets carries a typed secret along with the form, sealed: it never appears in the page in clear text.
+// retainSecrets stores submitted secrets in sealed hidden fields, so that they survive a rejected form without
+// appearing in the page as plain text.
 func (f *Form) retainSecrets(l *Language, submitted url.Values, seal func(field, secret string) string, added map[int]string) {
 	for _, c := range f.controls {
 		if secret := submitted.Get(c.name); c.kind == "password" && secret != "" && seal != nil {
@@ -115,7 +117,7 @@ func (f *Form) retainSecrets(l *Language, submitted url.Values, seal func(field,
 	}
 }
 
-// showErrors shows each error at its field, and focuses the first of these.
+// showErrors shows each error next to its field, and focuses the field of the first error.
 func (f *Form) showErrors(errs []FormError, added map[int]string) {
 	found := false
 	for i := range errs {
@@ -144,8 +146,9 @@ func (f *Form) showErrors(errs []FormError, added map[int]string) {
 
 var listIndex = regexp.MustCompile(`\[(\d+)\]`)
 
-// findControl finds the visible control of a field by its name in the API. For a list it is the item, if that has its own control. For an object or a table it
-// is the control with the value that the error quotes, or else the first.
+// findControl returns the visible control for the field that an error refers to, or nil. For a list, this is the
+// control of the item, if the item has its own. For an object or a table, it is the control whose value the error
+// quotes, or else the first control.
 func (f *Form) findControl(formErr *FormError) *control {
 	if formErr.Field == "" {
 		return nil

@@ -11,35 +11,35 @@ import (
 	"golang.org/x/net/html"
 )
 
-// Form is a form of the console that posts to its own page, as a browser sees it. Templates write plain HTML; this file and fault.go
-// add the behaviour that all forms share, so that no template can forget it.
+// Form is a console form that posts to its own page, parsed from the rendered HTML. Templates contain plain HTML. This
+// file and formerror.go add the behavior that all forms share, so that no template can omit it.
 //
-// Its hidden fields identify the resource, and the other fields hold its values.
+// The hidden fields of a form identify the resource, and the other fields hold its values.
 type Form struct {
-	parts    []part // its markup, from <form> to </form>
+	parts    []part // markup from <form> to </form>
 	controls []*control
-	hidden   url.Values // hidden fields
+	hidden   url.Values // hidden fields that identify the resource
 	buttons  url.Values
 }
 
-// Hidden fields that forms use internally. No operation knows them.
+// Names of hidden fields that forms use internally. They are not part of any API operation.
 const (
-	fieldDigests = "_was"  // a digest of each field's value when the form was shown
-	FieldKept    = "_kept" // a secret that was typed into a refused form: the name of its field, a space, and the result of Console.Keep
+	fieldDigests = "_was"  // digests of the field values at the time the form was rendered
+	FieldKept    = "_kept" // secret from a rejected form: the field name, a space, and the result of Console.Keep
 )
 
-// control is an element of a form field: an input, a select or a textarea.
+// control is an input, select or textarea element.
 type control struct {
 	name    string
-	kind    string // the type of an input, or "select", "textarea"
-	start   int    // its tag among the parts
-	end     int    // the part after which a message about it can be inserted
-	options []int  // of a select
-	details []int  // around it
-	label   string // around it
+	kind    string // type of an input, or "select" or "textarea"
+	start   int    // index of the start tag in Form.parts
+	end     int    // index of the part after which an error message can be inserted
+	options []int  // indexes of the options of a select
+	details []int  // indexes of the enclosing details elements
+	label   string // text of the enclosing label
 }
 
-// value returns what a browser sends for the control as it stands in the page; not ok: nothing.
+// value returns the value of a control as rendered, and reports whether a browser would submit it.
 func (f *Form) value(c *control) (string, bool) {
 	tag := &f.parts[c.start]
 	switch c.kind {
@@ -65,7 +65,7 @@ func (f *Form) value(c *control) (string, bool) {
 	}
 }
 
-// selectedOption returns the part of the option that is chosen; less than 0: there is none.
+// selectedOption returns the index in f.parts of the selected option, or -1 if there are no options.
 func (f *Form) selectedOption(c *control) int {
 	for _, option := range slices.Backward(c.options) {
 		if f.parts[option].hasAttr("selected") {
@@ -92,7 +92,7 @@ func (f *Form) optionText(option int) string {
 	return ""
 }
 
-// Fields lists what people can change, in the order of the page.
+// Fields returns the names of the editable fields, in page order.
 func (f *Form) Fields() []string {
 	var names []string
 	for _, c := range f.controls {
@@ -103,7 +103,7 @@ func (f *Form) Fields() []string {
 	return names
 }
 
-// Values returns what a browser sends for an untouched field.
+// Values returns the values that a browser submits for a field that the user has not changed.
 func (f *Form) Values(name string) (values []string) {
 	for _, c := range f.controls {
 		if c.name == name {
@@ -115,7 +115,7 @@ func (f *Form) Values(name string) (values []string) {
 	return values
 }
 
-// DisplayValue returns what people read in a field; empty: there is nothing in it.
+// DisplayValue returns the content of a field as the user sees it, or "" if the field is empty.
 func (f *Form) DisplayValue(name string) string {
 	var texts []string
 	for _, c := range f.controls {
@@ -137,7 +137,7 @@ func (f *Form) DisplayValue(name string) string {
 	return strings.Join(texts, ", ")
 }
 
-// Matches reports whether this is the form that was submitted.
+// Matches reports whether the submitted values came from this form.
 func (f *Form) Matches(submitted url.Values) bool {
 	do := submitted.Get("do")
 	if do != f.hidden.Get("do") && !slices.Contains(f.buttons["do"], do) {
@@ -157,10 +157,11 @@ func (f *Form) Matches(submitted url.Values) bool {
 	return true
 }
 
-// hasDynamicRows reports whether the page itself compares and shows the typed input, as a form with a variable number of rows does.
+// hasDynamicRows reports whether the form has a variable number of rows. The page of such a form merges and restores
+// the submitted input itself.
 func (f *Form) hasDynamicRows() bool { return f.parts[0].hasAttr("data-rows") }
 
-// encodeDigests returns a digest of each field's value.
+// encodeDigests returns a digest of each field's values, encoded as a query string.
 func (f *Form) encodeDigests() string {
 	digests := url.Values{}
 	for _, name := range f.Fields() {
@@ -178,8 +179,9 @@ func hashValues(values []string) string {
 	return base64.RawURLEncoding.EncodeToString(sum.Sum(nil)[:6])
 }
 
-// Merge compares a submitted form with its current state. Fields that the sender did not touch get their current values; both lists the
-// fields that the sender and somebody else changed differently.
+// Merge compares submitted values with the current state of the form. It replaces the values of fields that the user
+// did not change with the current ones, and returns those fields in untouched. conflicts lists the fields that the user
+// and someone else changed to different values.
 func (f *Form) Merge(submitted url.Values) (untouched, conflicts []string) {
 	digests, err := url.ParseQuery(submitted.Get(fieldDigests))
 	if err != nil || f.hasDynamicRows() {
@@ -200,8 +202,8 @@ func (f *Form) Merge(submitted url.Values) (untouched, conflicts []string) {
 	return untouched, conflicts
 }
 
-// rewriteForms copies a page and lets a callback change each of its forms. The callback gets the page so far, and the positions of the collapsible
-// elements around the form.
+// rewriteForms copies page and calls change for each form that posts to the page itself. change receives the output so
+// far and the offsets of the enclosing details elements, and returns the output with the form appended.
 func rewriteForms(page []byte, change func(f *Form, before []byte, folds []int) []byte) []byte {
 	out := make([]byte, 0, len(page)+len(page)/8)
 	var openDetails []int
@@ -226,10 +228,10 @@ func rewriteForms(page []byte, change func(f *Form, before []byte, folds []int) 
 	return out
 }
 
-// parseControls finds the fields of the form.
+// parseControls finds the controls and buttons of the form.
 func (f *Form) parseControls() {
-	var list *control      // a select that is open
-	var inLabel []*control // controls of a label that is open
+	var list *control      // current select element, if any
+	var inLabel []*control // controls inside the current label
 	var label strings.Builder
 	var openDetails []int
 	insideLabel := false
@@ -276,8 +278,9 @@ func (f *Form) parseControls() {
 	f.extractHiddenFields()
 }
 
-// extractHiddenFields finds the hidden fields that identify the resource. Other hidden fields belong to a visible one: the value of an unticked box, or
-// a read-only cell of a table.
+// extractHiddenFields moves the hidden fields that identify the resource from f.controls to f.hidden. Hidden fields
+// with the same name as a visible field stay in f.controls. They hold the value of an unchecked checkbox or of a
+// read-only table cell.
 func (f *Form) extractHiddenFields() {
 	visible := f.Fields()
 	f.controls = slices.DeleteFunc(f.controls, func(c *control) bool {

@@ -19,26 +19,27 @@ import (
 	"domicile/internal/message"
 )
 
-// The texts of the pages in each language: the files of translations/de have the German one of each English text. A language is added by its
-// folder.
+// textFiles holds the translations. For example, the files in translations/de map each English string to German. To add
+// a language, add a directory.
 //
 //go:embed translations
 var textFiles embed.FS
 
-// Language is one that pages are shown in.
+// Language is a language in which pages can be shown.
 type Language struct {
-	Code    string // "en", as HTML and the cookie have it
-	Name    string // as its speakers call it
+	Code    string // such as "en"; used in HTML and in the language cookie
+	Name    string // native name of the language
 	tag     language.Tag
-	texts   map[string]pluralForms  // by the English text
-	catalog func() *message.Catalog // of the formats in api.json
-	printer *textmessage.Printer    // writes numbers as the language does
+	texts   map[string]pluralForms  // keyed by the English string
+	catalog func() *message.Catalog // formats in api.json
+	printer *textmessage.Printer    // formats numbers for the language
 }
 
-// pluralForms are those of a text that depend on its first number: "one", "few", "other" …, as of Unicode's plural rules.
+// pluralForms maps Unicode plural categories, such as "one", "few" and "other", to the variants of a string. The first
+// number in the string selects the variant.
 type pluralForms map[string]string
 
-// UnmarshalJSON reads a text that is the same for every number, or an object with its forms.
+// UnmarshalJSON accepts either a string, which is used for every number, or an object of plural forms.
 func (f *pluralForms) UnmarshalJSON(data []byte) error {
 	var text string
 	if json.Unmarshal(data, &text) == nil {
@@ -48,7 +49,7 @@ func (f *pluralForms) UnmarshalJSON(data []byte) error {
 	return json.Unmarshal(data, (*map[string]string)(f))
 }
 
-// languageName is the text under which a language says what it is called.
+// languageName is the key that each language translates to its own name.
 const languageName = "English"
 
 func readLanguages() []*Language {
@@ -81,11 +82,11 @@ func readLanguage(code string) *Language {
 	return l
 }
 
-// Has reports whether the language has an English text.
+// Has reports whether the language has a translation of an English string.
 func (l *Language) Has(english string) bool { return l.texts[english] != nil }
 
-// Text returns an English text in the language. With values it is a format as of fmt, and the first whole number among them chooses
-// the form.
+// Text translates an English string. If values are given, the string is a fmt format, and the first int among the
+// values selects the plural form.
 func (l *Language) Text(english string, values ...any) string {
 	format := english
 	if forms, ok := l.texts[english]; ok {
@@ -100,18 +101,18 @@ func (l *Language) Text(english string, values ...any) string {
 	return l.printer.Sprintf(format, values...)
 }
 
-// FormatTime writes a time for people; console.js shows them their own zone in its place.
+// FormatTime formats a time in UTC, to the minute. In the browser, console.js replaces it with the local time.
 func (l *Language) FormatTime(t time.Time) string {
 	return t.UTC().Format(l.Text("Jan 2, 2006, 3:04 PM UTC"))
 }
 
-// FormatDate writes the day of a time.
+// FormatDate formats the date of t in UTC.
 func (l *Language) FormatDate(t time.Time) string { return t.UTC().Format(l.Text("Jan 2, 2006")) }
 
-// FormatLastDay writes the last day before an end.
+// FormatLastDay formats the last day of a period that ends just before end.
 func (l *Language) FormatLastDay(end time.Time) string { return l.FormatDate(end.Add(-time.Second)) }
 
-// FormatDuration formats a duration in the largest unit that divides it.
+// FormatDuration formats a duration in the largest unit that divides it evenly.
 func (l *Language) FormatDuration(seconds int64) string {
 	for _, unit := range []struct {
 		text    string
@@ -124,12 +125,12 @@ func (l *Language) FormatDuration(seconds int64) string {
 	return l.Text("%d seconds", int(seconds))
 }
 
-// TextWithArgs is Text for values in a list.
+// TextWithArgs is like Text but takes the values as a slice.
 func (l *Language) TextWithArgs(english string, values []any) string {
 	return l.Text(english, values...)
 }
 
-// Bold is Text as HTML, with bold values.
+// Bold is like Text but returns HTML in which the values are bold.
 func (l *Language) Bold(english string, values ...any) template.HTML {
 	bold := make([]any, len(values))
 	for i, value := range values {
@@ -151,10 +152,11 @@ func (l *Language) pluralCategory(values []any) string {
 	return "other"
 }
 
-// Languages lists all languages, English first.
+// Languages returns all languages, with English first.
 func (p *Pages) Languages() []*Language { return p.languages }
 
-// LanguageFor returns the language that somebody chose, or else the one that suits the browser best (RFC 9110 §12.5.4).
+// LanguageFor returns the language with the code chosen. If there is none, it returns the best match for the
+// Accept-Language header accept (RFC 9110 §12.5.4).
 func (p *Pages) LanguageFor(chosen, accept string) *Language {
 	for _, l := range p.languages {
 		if l.Code == chosen {

@@ -10,10 +10,10 @@ import (
 	"domicile/internal/message"
 )
 
-// translatedString are the texts of the templates that stand in them.
+// translatedString matches the string literals that templates pass to a translation function.
 var translatedString = regexp.MustCompile(`[{(](?:t|bold) "((?:[^"\\]|\\.)*)"`)
 
-// TestTexts_areTranslated wants every text of the templates in every language.
+// Every string in the templates, and every label, is translated into every language.
 func TestTexts_areTranslated(t *testing.T) {
 	pages, found := New(), 0
 	for _, file := range append(must(fs.Glob(templates, "templates/*.html")), must(fs.Glob(templates, "templates/console/*.html"))...) {
@@ -40,7 +40,8 @@ func TestTexts_areTranslated(t *testing.T) {
 	}
 }
 
-// A translation has the values of its original, in the same order; those with a name in any.
+// A translation has the same format verbs as the original, in the same order. Named placeholders may appear in any
+// order.
 func TestTranslations_keepPlaceholders(t *testing.T) {
 	values, names := regexp.MustCompile(`%[a-z]`), regexp.MustCompile(`\{[a-z]+\}`)
 	for _, l := range New().Languages() {
@@ -59,7 +60,7 @@ func TestTranslations_keepPlaceholders(t *testing.T) {
 	}
 }
 
-// A text with plural forms in another language has them in English, too, so that no page says "1 requests".
+// A string that has plural forms in another language also has them in English, so that no page says "1 requests".
 func TestTranslations_haveEnglishPluralForms(t *testing.T) {
 	languages := New().Languages()
 	for _, l := range languages[1:] {
@@ -106,7 +107,7 @@ func TestLanguage_Text(t *testing.T) {
 	}
 }
 
-// The API's English messages are translated into the person's language, with their values.
+// API messages are translated into the user's language, including their arguments.
 func TestLanguage_Translate(t *testing.T) {
 	german, english := New().LanguageFor("de", ""), New().LanguageFor("en", "")
 	for _, test := range []struct {

@@ -6,94 +6,98 @@ import (
 	"strings"
 )
 
-// LocalSignIn asks people who sign in without an identity provider for a passkey, and offers the other methods.
+// LocalSignIn is the page for signing in without an identity provider. It asks for a passkey and offers the other
+// methods.
 type LocalSignIn struct {
 	Frame
-	Action       string // where the forms go: its paths end in /passkey, /recovery and /mail
-	Emergency    bool   // the entrance of root users and break-glass addresses: with recovery codes instead of mailed codes
-	Options      string // for the browser's WebAuthn API, as JSON; empty: no passkeys here
-	Email        string // as it was typed; empty: not yet
-	Organization string // slug of the organization, if it is known
+	Action       string // URL prefix for the forms, followed by /passkey, /recovery or /mail
+	Emergency    bool   // for root users and break-glass accounts, which use recovery codes instead of emailed codes
+	Options      string // JSON options for the WebAuthn API; empty if passkeys are unavailable
+	Email        string // as entered by the user, if at all
+	Organization string // organization slug, if known
 	ReturnTo     string
-	Back         string // where people with an identity provider go
-	Notice       string // a sentence above the forms; empty: none
+	Back         string // URL for signing in with an identity provider
+	Notice       string // optional message above the forms
 }
 
-// MailedCode asks for the mailed code, which was sent only if the first step was correct.
+// MailedCode is the page that asks for an emailed code. The code was only sent if the input of the first step was
+// valid.
 type MailedCode struct {
 	Frame
-	Action   string // where the form goes
+	Action   string // URL that the form is submitted to
 	ReturnTo string
-	Back     string // where to start again
-	Notice   string // a sentence above the form; empty: none
-	Address  bool   // the code confirms another address of the root user
+	Back     string // URL to start over
+	Notice   string // optional message above the form
+	Address  bool   // the code confirms a new email address for the root user
 }
 
-// SetUp lets the owner of an address set up a passkey and recovery codes.
+// SetUp is the page on which the holder of an enrollment link sets up a passkey and recovery codes.
 type SetUp struct {
 	Frame
-	Action       string // where the forms go: its paths end in /passkey and /codes
+	Action       string // URL prefix for the forms, followed by /passkey or /codes
 	Organization string
 	Email        string
-	Options      string // as of LocalSignIn
-	Passkeys     int    // that there are already
-	Codes        bool   // recovery codes can be made
-	Mail         bool   // a mailed code is enough
+	Options      string // see LocalSignIn.Options
+	Passkeys     int    // number of existing passkeys
+	Codes        bool   // recovery codes can be created
+	Mail         bool   // an emailed code is enough to sign in
 	Notice       string
 }
 
-// RecoveryCodes shows new recovery codes, once.
+// RecoveryCodes is the page that shows new recovery codes. They are shown only once.
 type RecoveryCodes struct {
 	Frame
-	Passkey string // name of a passkey that was added with them; empty: none
+	Passkey string // name of the passkey that was added along with the codes, if any
 	Email   string
 	Codes   []string
-	Where   string // address at which they are used
-	Next    string // where to add a passkey; empty: not offered
-	Link    string // where to go on
-	Action  string // text of that link
+	Where   string // URL at which the codes can be used
+	Next    string // URL to add a passkey; empty if not offered
+	Link    string // URL to continue to
+	Action  string // label of Link
 }
 
-// Text is what people keep: whose codes they are, where they are used, and the codes.
+// Text returns the text for the user to save: the email address, the sign-in URL and the codes.
 func (c RecoveryCodes) Text() string {
 	return c.Email + "\n" + c.Where + "\n\n" + strings.Join(c.Codes, "\n") + "\n"
 }
 
-// File is the address of the text as a file. It is in the page itself: the codes are shown once, and the server forgets them.
+// File returns Text as a data URL for download. The file must be embedded in the page, because the server does not keep
+// the codes after showing them.
 func (c RecoveryCodes) File() template.URL {
 	return template.URL("data:text/plain;charset=utf-8," + url.PathEscape(c.Text())) // escaped, so it stays a plain-text URL
 }
 
-// Keys lists what somebody signs in with here.
+// Keys is the page on which users manage their passkeys and recovery codes.
 type Keys struct {
 	Frame
 	Email    string
 	Passkeys []Passkey
-	Action   string // where the forms go: its paths end in /passkey, /remove, /codes and /address
-	Options  string // as of LocalSignIn; empty also when the sign-in is not fresh
-	Root     bool   // the address can be changed
-	Codes    bool   // there can be recovery codes
-	Left     int    // that were not used yet
-	Fresh    bool   // the sign-in is recent enough to change something
-	Again    string // where to sign in again
+	Action   string // URL prefix for the forms, followed by /passkey, /remove, /codes or /address
+	Options  string // see LocalSignIn.Options; also empty if Fresh is false
+	Root     bool   // the user is a root user and can change their email address
+	Codes    bool   // the user can have recovery codes
+	Left     int    // number of unused recovery codes
+	Fresh    bool   // the sign-in is recent enough to make changes
+	Again    string // URL to sign in again
 	Notice   string
 }
 
-// RevertEmailChange asks the root user's previous address whether to undo the change of address.
+// RevertEmailChange is the page on which the owner of the root user's previous email address can undo the change of
+// address.
 type RevertEmailChange struct {
 	Frame
 	Organization string
-	Before       string // the address that would be restored
+	Before       string // email address that would be restored
 	Present      string
-	Action       string // where the form goes
+	Action       string // URL that the form is submitted to
 }
 
-// Passkey is one row of Keys.
+// Passkey is a row in the list on the Keys page.
 type Passkey struct {
-	ID       string // for the form
+	ID       string // identifies the passkey in forms
 	Name     string
-	Created  string // as people read it
-	LastUsed string // as people read it; empty: never
+	Created  string // formatted for display
+	LastUsed string // formatted for display; empty if never used
 }
 
 func (LocalSignIn) template() string       { return "local.html" }
@@ -103,8 +107,8 @@ func (RecoveryCodes) template() string     { return "codes.html" }
 func (Keys) template() string              { return "keys.html" }
 func (RevertEmailChange) template() string { return "takeback.html" }
 
-// UsesScript reports whether a page runs our script: those that ask the browser for a passkey or copy codes, and those of the
-// console.
+// UsesScript reports whether a page loads JavaScript. This is true for console pages, and for pages that request a
+// passkey or copy recovery codes.
 func UsesScript(page Page) bool {
 	switch page := page.(type) {
 	case Console, RecoveryCodes:

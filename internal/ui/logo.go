@@ -3,18 +3,18 @@ package ui
 import (
 	"image"
 	_ "image/jpeg" // for image.DecodeConfig
-	_ "image/png"  // likewise
+	_ "image/png"  // for image.DecodeConfig
 	"strings"
 )
 
-// Logo is a picture whose format was found in its content.
+// Logo is an image whose format was detected from its content.
 type Logo struct {
 	Asset
 	Name          string // "logo.png"
-	Width, Height int    // in pixels; 0 for a drawing
+	Width, Height int    // in pixels; 0 for SVG
 }
 
-// Bounds of a logo.
+// Limits on the size of a logo.
 const (
 	MaxLogo     = 256 << 10 // bytes
 	maxLogoSide = 4000      // pixels
@@ -25,7 +25,8 @@ var (
 	errDamaged  = newBrandError("logo", "logo is damaged or incomplete: save it again")
 )
 
-// ReadLogo finds out what a file is from how it begins. The error is a *BrandError.
+// ReadLogo detects the format of a logo from the beginning of the file and checks its size. Errors are of type
+// *BrandError.
 func ReadLogo(file string) (Logo, error) {
 	if len(file) > MaxLogo {
 		return Logo{}, newBrandError("logo", "logo is larger than %d KiB", MaxLogo>>10)
@@ -42,8 +43,9 @@ func ReadLogo(file string) (Logo, error) {
 	return Logo{}, errNotImage
 }
 
-// CheckLogo reads the whole file, and refuses one that a browser would not show correctly. Logos are served with a policy that forbids scripts
-// and requests; this check tells the uploader why such a file would not work. The error is a *BrandError.
+// CheckLogo reads the whole file and rejects it if a browser would not display it correctly. Logos are served with a
+// content security policy that forbids scripts and requests, so this check only serves to tell the uploader why such a
+// file would not work. Errors are of type *BrandError.
 func CheckLogo(file string) error {
 	logo, err := ReadLogo(file)
 	if err != nil {

@@ -8,12 +8,14 @@ import (
 	"io"
 )
 
-// The functions of this file check that a picture is complete without decoding it: a small file may have 16 million pixels.
+// The functions in this file check that an image is complete without decoding it, because a small file can have 16
+// million pixels.
 
 // pngChannels is the number of samples in a pixel, by color type.
 var pngChannels = map[byte]int{0: 1, 2: 3, 3: 1, 4: 2, 6: 4}
 
-// isCompletePNG reports whether all chunks of a PNG are intact, and its data is enough for all pixels. ReadLogo has checked the header.
+// isCompletePNG reports whether all chunks of a PNG are intact and contain enough data for all pixels. ReadLogo has
+// already checked the header.
 func isCompletePNG(logo Logo) bool {
 	const signature, framing = 8, 12 // A chunk has a length, a type and a checksum of four bytes each.
 	var compressed bytes.Buffer
@@ -41,14 +43,15 @@ func isCompletePNG(logo Logo) bool {
 	return false
 }
 
-// isCompleteJPEG reports whether the segments of a JPEG include a scan, and lead to the end of the image (ITU-T T.81, annex B).
+// isCompleteJPEG reports whether a JPEG has at least one scan, followed by the end-of-image marker (ITU-T T.81, annex
+// B).
 func isCompleteJPEG(file []byte) bool {
 	const firstRestart, startOfImage, endOfImage, startOfScan = 0xd0, 0xd8, 0xd9, 0xda
 	scanned := false
 	for i := 0; i+1 < len(file); {
 		switch marker := file[i+1]; {
 		case file[i] != 0xff, marker == 0, marker == 0xff, marker >= firstRestart && marker <= startOfImage:
-			i++ // data of a scan, padding, or a marker without a segment
+			i++ // scan data, padding, or a marker without a segment
 		case marker == endOfImage:
 			return scanned
 		case i+4 > len(file):

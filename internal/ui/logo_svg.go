@@ -27,7 +27,8 @@ func newUnsupportedError(name string) error {
 	return newBrandError("logo", "logo contains %q, which is not supported: save it as a plain SVG, or as a PNG", name)
 }
 
-// svgElements are the allowed elements of the SVG namespace. The last two lines are drafts that Inkscape writes.
+// svgElements lists the allowed elements of the SVG namespace. The last two lines have elements from draft
+// specifications that Inkscape uses.
 var svgElements = strings.Fields(`
 	svg g defs symbol use switch a view title desc metadata style color-profile
 	path rect circle ellipse line polyline polygon image text tspan textPath tref
@@ -41,7 +42,7 @@ var svgElements = strings.Fields(`
 	flowRoot flowRegion flowRegionExclude flowDiv flowPara flowSpan flowLine
 	meshgradient meshrow meshpatch hatch hatchpath solidColor solidcolor`)
 
-// svgNode is an element with its content.
+// svgNode is an XML element and its content.
 type svgNode struct {
 	XMLName    xml.Name
 	Attributes []xml.Attr `xml:",any,attr"`
@@ -59,27 +60,29 @@ func (n *svgNode) attribute(name string) string {
 	return ""
 }
 
-// entityDeclaration is one of the abbreviations that Illustrator declares for namespaces. They are short, so a file cannot grow much by them.
+// entityDeclaration matches the entities that Illustrator declares for namespaces. Their length is limited, so
+// expanding them cannot make a file much larger.
 var entityDeclaration = regexp.MustCompile(`<!ENTITY\s+(\w+)\s+"([^"&<]{0,200})"`)
 
 // svgDocument is an XML document that is being read.
 type svgDocument struct {
 	*xml.Decoder
-	err error // with what is outside of the root element
+	err error // problem found outside the root element
 }
 
 // openSVG reads an XML document up to the start of its root element.
 func openSVG(file string) (xml.StartElement, *svgDocument, error) {
 	document := &svgDocument{Decoder: xml.NewDecoder(strings.NewReader(file))}
 	document.Entity = make(map[string]string)
-	document.CharsetReader = func(_ string, in io.Reader) (io.Reader, error) { // only ASCII is looked at
+	document.CharsetReader = func(_ string, in io.Reader) (io.Reader, error) { // only ASCII characters matter for the checks
 		return charmap.ISO8859_1.NewDecoder().Reader(in), nil
 	}
 	root, err := document.nextElement()
 	return root, document, err
 }
 
-// nextElement reads what precedes or follows the root element.
+// nextElement returns the next start tag, checking any declarations before it. It is used for the content before and
+// after the root element.
 func (d *svgDocument) nextElement() (xml.StartElement, error) {
 	for {
 		token, err := d.Token()
@@ -97,7 +100,8 @@ func (d *svgDocument) nextElement() (xml.StartElement, error) {
 			for _, declared := range entityDeclaration.FindAllStringSubmatch(declarations, -1) {
 				d.Entity[declared[1]] = declared[2]
 			}
-			// A browser would apply other declarations too, and so see another document than the one that was checked.
+			// A browser would also apply other declarations, and so see a different document than the one that was
+			// checked.
 			if strings.Count(declarations, "<!ENTITY") > len(d.Entity) || strings.Contains(declarations, "<!ATTLIST") {
 				d.err = newUnsupportedError("DOCTYPE")
 			}
@@ -105,7 +109,7 @@ func (d *svgDocument) nextElement() (xml.StartElement, error) {
 	}
 }
 
-// checkSVG accepts a drawing that has only known elements, and needs no other file.
+// checkSVG returns an error unless an SVG contains only known elements and does not refer to other files.
 func checkSVG(file string) error {
 	start, document, err := openSVG(file)
 	var root svgNode
@@ -121,7 +125,8 @@ func checkSVG(file string) error {
 	return root.check(false)
 }
 
-// check checks an element and its content. Editors keep their own data in other namespaces and in metadata; browsers ignore it.
+// check validates an element and its content. It allows unknown elements in other namespaces and in metadata, where
+// editors store their own data, because browsers ignore them.
 func (n *svgNode) check(inMetadata bool) error {
 	name, space := n.XMLName.Local, n.XMLName.Space
 	switch {
@@ -151,7 +156,8 @@ func (n *svgNode) check(inMetadata bool) error {
 	return nil
 }
 
-// isFigmaEffect reports whether an element has only the empty div with which Figma draws a background blur or an angular gradient.
+// isFigmaEffect reports whether n contains only the empty div that Figma uses to draw a background blur or an angular
+// gradient.
 func (n *svgNode) isFigmaEffect() bool {
 	if len(n.Children) != 1 {
 		return false
@@ -173,7 +179,7 @@ func (n *svgNode) checkAttributes() error {
 		case name == "href" && !strings.HasPrefix(value, "#") && !strings.HasPrefix(value, "data:image/"), animated == "href":
 			return errExternal
 		case a.Name.Space != "", name == "id", strings.HasPrefix(name, "data-"), strings.HasPrefix(name, "aria-"):
-		case n.XMLName.Space != svgNamespace && strings.Contains(name, "_"): // such as only_selected, of Inkscape's path effects
+		case n.XMLName.Space != svgNamespace && strings.Contains(name, "_"): // such as only_selected in Inkscape's path effects
 		case strings.HasPrefix(name, "on"), strings.HasPrefix(animated, "on"):
 			return errScript
 		case loadsFile(value):
@@ -190,7 +196,8 @@ var (
 	cssLoad      = regexp.MustCompile(`@import|(?:url|src|image|image-set)\(`)
 )
 
-// loadsFile reports whether a style sheet or a value refers to anything but a part of the drawing, or embedded data.
+// loadsFile reports whether a style sheet or attribute value refers to anything other than embedded data or a part of
+// the same image.
 func loadsFile(css string) bool {
 	css = strings.ToLower(cssEscape.ReplaceAllStringFunc(css, func(escape string) string {
 		if code, err := strconv.ParseInt(strings.TrimSpace(escape[1:]), 16, 32); err == nil {

@@ -26,7 +26,7 @@ func newSVG(content string) string {
 	return `<svg xmlns="http://www.w3.org/2000/svg" xmlns:xlink="http://www.w3.org/1999/xlink">` + content + `</svg>`
 }
 
-// These have the structure of the files that the programs save.
+// These logos have the same structure as files exported by Inkscape, Illustrator and Figma.
 const (
 	inkscapeLogo = `<?xml version="1.0" encoding="UTF-8" standalone="no"?>
 <!-- Created with Inkscape (http://www.inkscape.org/) -->
@@ -55,7 +55,8 @@ AAAA")}.st0{clip-path:url(#SVGID_2_);}]]></style>
 <defs><filter id="filter0_d"><feFlood flood-opacity="0"/><feGaussianBlur stdDeviation="2"/><feBlend/></filter><clipPath id="blur"/></defs></svg>`
 )
 
-// new16BitPNG returns a transparent square with 16 bits for each of four channels, and data for some of its rows.
+// new16BitPNG returns a transparent square PNG with four 16-bit channels. It contains pixel data for only the given
+// number of rows.
 func new16BitPNG(side, rows int) string {
 	var pixels bytes.Buffer
 	compressor, row := zlib.NewWriter(&pixels), make([]byte, 1+8*side)
@@ -83,7 +84,7 @@ func TestCheckLogo_allocatesLittleMemory(t *testing.T) {
 	}
 }
 
-// logoTestCases are files, each with a part of why it is refused.
+// logoTestCases returns logo files, each with a substring of the expected error, or "" if the logo is valid.
 func logoTestCases(t testing.TB) map[string]struct{ file, refusal string } {
 	var photo bytes.Buffer
 	if err := jpeg.Encode(&photo, image.NewGray(image.Rect(0, 0, 8, 8)), nil); err != nil {
@@ -146,7 +147,7 @@ func TestCheckLogo(t *testing.T) {
 	}
 }
 
-// An accepted logo is served as a picture, byte for byte.
+// An accepted logo is served unchanged, with an image content type.
 func FuzzCheckLogo(f *testing.F) {
 	for _, logo := range logoTestCases(f) {
 		f.Add(logo.file[:min(len(logo.file), 1000)])

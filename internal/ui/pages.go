@@ -24,26 +24,26 @@ var templates embed.FS
 //go:embed static/*
 var static embed.FS
 
-// The one style sheet is in several files.
+// The files in style are concatenated into a single style sheet.
 //
 //go:embed style/*.css
 var style embed.FS
 
-// StaticRoot is where Pages expects its assets to be served.
+// StaticRoot is the URL path under which the assets must be served.
 const StaticRoot = "/static/"
 
-// Page is the data of one page: one of the structs of this package.
+// Page is the template data of a page. It is implemented by the page structs in this package.
 type Page interface {
-	template() string // the file that shows it
+	template() string // returns the name of the template file
 }
 
-// layouts are the files around the content of a page, with the parts that its folder shares.
+// layouts lists, for each template directory, the layout file followed by the partial templates that its pages share.
 var layouts = map[string][]string{
 	".":       {"base.html", "passkey.html", "languages.html", "brand.html"},
 	"console": {"console/layout.html", "console/parts.html", "languages.html", "brand.html"},
 }
 
-// Asset is one file. Its name contains a hash of its content, so it may be cached forever.
+// Asset is a static file. Its name contains a hash of its content, so it can be cached indefinitely.
 type Asset struct {
 	ContentType string
 	Body        []byte
@@ -57,16 +57,17 @@ type Pages struct {
 	assets    assets
 }
 
-// assets are files that browsers get.
+// assets is a set of static files.
 type assets struct {
-	root   string            // of their addresses
+	root   string            // URL prefix
 	byName map[string]Asset  // by hashed name
 	urls   map[string]string // by plain name
 }
 
 func newAssets(root string) assets { return assets{root, map[string]Asset{}, map[string]string{}} }
 
-// New returns the pages of the embedded files. They are part of the binary, so a fault in them is a fault of the build: it panics.
+// New returns the Pages built from the embedded files. It panics if they are invalid, because that is a bug in the
+// binary.
 var New = sync.OnceValue(readPages)
 
 func readPages() *Pages {
@@ -83,7 +84,8 @@ func readPages() *Pages {
 	return p
 }
 
-// readTemplates makes the templates of one language: they share all but what "t" says.
+// readTemplates parses the templates for one language. All languages use the same files and differ only in their
+// translation and formatting functions.
 func (p *Pages) readTemplates(l *Language) map[string]*template.Template {
 	functions := template.FuncMap{
 		"asset": p.assetURL, "t": l.Text, "translate": l.Translate, "translateText": l.TranslateText,
@@ -106,11 +108,11 @@ func (p *Pages) readTemplates(l *Language) map[string]*template.Template {
 	return byFile
 }
 
-// fixedText is a text without values, such as {{t "Active"}}.
+// fixedText matches a translation call without arguments, such as {{t "Active"}}.
 var fixedText = regexp.MustCompile(`\{\{t "([^"\\]*)"\}\}`)
 
-// parseTemplate adds a file to a set of templates. Fixed texts that need no escaping are translated now: each call of a function costs a
-// microsecond, and lists have hundreds.
+// parseTemplate adds a file to a set of templates. Constant strings that need no escaping are translated at parse time,
+// because each function call costs about a microsecond and a list can have hundreds of them.
 func parseTemplate(set *template.Template, file string, l *Language) *template.Template {
 	source := fixedText.ReplaceAllStringFunc(string(must(templates.ReadFile(file))), func(action string) string {
 		if text := l.Text(fixedText.FindStringSubmatch(action)[1]); !strings.ContainsAny(text, `<>&"'+{}`) {
@@ -137,7 +139,7 @@ func (p *Pages) readAssets() {
 	p.assets.add("style.css", sheet)
 }
 
-// add keeps an asset and returns its address.
+// add stores an asset and returns its URL.
 func (a *assets) add(name string, body []byte) string {
 	sum, extension := sha256.Sum256(body), path.Ext(name)
 	hashed := strings.TrimSuffix(name, extension) + "." + hex.EncodeToString(sum[:6]) + extension
@@ -146,7 +148,7 @@ func (a *assets) add(name string, body []byte) string {
 	return a.urls[name]
 }
 
-// assetURL returns the address of an asset; templates know it as asset.
+// assetURL returns the URL of an asset. Templates call it as "asset".
 func (p *Pages) assetURL(name string) (string, error) {
 	address, ok := p.assets.urls[name]
 	if !ok {
@@ -155,13 +157,13 @@ func (p *Pages) assetURL(name string) (string, error) {
 	return address, nil
 }
 
-// Asset finds an asset by the last element of its address.
+// Asset returns the asset with the given file name, which is the last element of its URL.
 func (p *Pages) Asset(name string) (Asset, bool) {
 	asset, ok := p.assets.byName[name]
 	return asset, ok
 }
 
-// Render writes a whole page or, on an error, nothing.
+// Render writes a complete page to w. If rendering fails, it writes nothing.
 func (p *Pages) Render(w io.Writer, l *Language, page Page) error {
 	file := page.template()
 	tmpl := p.byFile[l]()[file]
@@ -173,7 +175,7 @@ func (p *Pages) Render(w io.Writer, l *Language, page Page) error {
 		if err := tmpl.ExecuteTemplate(&body, "content", page); err != nil {
 			return fmt.Errorf("render %s: %w", file, err)
 		}
-		console.Content = template.HTML(console.completeForms(l, console.removeForbiddenLinks(body.Bytes()))) // made by a template
+		console.Content = template.HTML(console.completeForms(l, console.removeForbiddenLinks(body.Bytes()))) // already escaped by the template
 		body, page = bytes.Buffer{}, console
 	}
 	if err := tmpl.ExecuteTemplate(&body, path.Base(layouts[path.Dir(file)][0]), page); err != nil {
@@ -183,7 +185,7 @@ func (p *Pages) Render(w io.Writer, l *Language, page Page) error {
 	return err
 }
 
-// Forms returns the forms of a page that are sent to the page itself.
+// Forms renders a page and returns the forms that post to the page itself.
 func (p *Pages) Forms(l *Language, page Console) (all []*Form, err error) {
 	var body bytes.Buffer
 	tmpl := p.byFile[l]()[page.template()]

@@ -51,11 +51,11 @@ func samplePages() map[string]Page {
 	}
 }
 
-// bundledScript is the only script that a page may have: a file of ours, named after its content.
+// bundledScript matches the only kind of script that a page may load: an embedded file with a content hash in its name.
 var bundledScript = regexp.MustCompile(`<script src="(/static/[a-z]+\.[0-9a-f]{12}\.js)" defer></script>`)
 
-// TestRender: every page renders, keeps texts texts, has no script but ours where it says so, no inline style, and names its
-// language.
+// Every page renders, escapes its values, declares its language and has no inline styles. It loads no script other than
+// a bundled one, and only if UsesScript returns true.
 func TestRender(t *testing.T) {
 	pages := New()
 	asset := regexp.MustCompile(`(?:href|src)="(/static/[^"]*)"`)
@@ -93,7 +93,8 @@ func TestRender(t *testing.T) {
 	}
 }
 
-// The codes are in a file that needs no script and no server, whatever is in the texts.
+// The recovery codes can be downloaded without a script or a request to the server, even if the values contain special
+// characters.
 func TestRecoveryCodes_downloadAsDataURL(t *testing.T) {
 	codes := RecoveryCodes{Email: `o"#%@acme.example`, Codes: []string{"AAAA-BBBB", "CCCC-DDDD"}, Where: "https://eu.example/login/emergency"}
 	var out bytes.Buffer
@@ -110,7 +111,6 @@ func TestRecoveryCodes_downloadAsDataURL(t *testing.T) {
 	}
 }
 
-// TestRender_everyVisibleFieldHasLabel: every visible field has a label.
 func TestRender_everyVisibleFieldHasLabel(t *testing.T) {
 	pages := New()
 	for name, page := range samplePages() {
@@ -154,7 +154,7 @@ func TestRender_returnsWriteError(t *testing.T) {
 	}
 }
 
-// Values that others entered are quoted in readable form, each line by itself.
+// The lines of a textarea are displayed as a comma-separated list.
 func TestForm_DisplayValue(t *testing.T) {
 	var got string
 	rewriteForms([]byte("<form method=\"post\"><textarea name=\"list\">\na@acme.example\r\nb@acme.example\n</textarea></form>"), func(f *Form, before []byte, _ []int) []byte {

@@ -9,7 +9,7 @@ import (
 	"golang.org/x/net/html"
 )
 
-// part is a piece of markup: a tag that was asked for, or what stands between two of them.
+// part is a piece of HTML. It is either one of the tags passed to splitAtTags, or the markup between two such tags.
 type part struct {
 	raw  []byte
 	kind html.TokenType // html.TextToken between tags
@@ -17,8 +17,8 @@ type part struct {
 	attr []html.Attribute
 }
 
-// splitAtTags cuts a page at some tags. Only these are parsed: tables are full of others. Templates escape < and > in texts and attributes, so
-// each one in a page belongs to a tag.
+// splitAtTags splits a page at the given tags. Only those tags are parsed, because tables contain a large number of
+// other tags. Templates escape < and > in text and attributes, so every occurrence in a page belongs to a tag.
 func splitAtTags(page []byte, tags ...string) []part {
 	var parts []part
 	var tagMarkup []byte
@@ -46,7 +46,8 @@ func splitAtTags(page []byte, tags ...string) []part {
 	return parts
 }
 
-// nextTag finds the first of some tags, or of their end tags. Without one it returns the end of the page.
+// nextTag returns the offsets and name of the first start or end tag in page that is one of tags. If there is none,
+// both offsets are len(page).
 func nextTag(page []byte, tags []string) (begin, end int, tag string) {
 	for {
 		open, length := bytes.IndexByte(page[end:], '<'), -1
@@ -70,7 +71,7 @@ var (
 	anyTag   = regexp.MustCompile(`<[^>]*>`)
 )
 
-// text returns what a browser shows of a part that is no tag.
+// text returns the text that a browser displays for a part between two tags.
 func (p *part) text() string {
 	return html.UnescapeString(lineEnds.Replace(anyTag.ReplaceAllString(string(p.raw), "")))
 }
@@ -93,7 +94,7 @@ func (p *part) lookupAttr(name string) (string, bool) {
 	return p.attr[i].Val, true
 }
 
-// setAttr gives a tag an attribute.
+// setAttr sets an attribute of a tag, replacing any existing value.
 func (p *part) setAttr(name, value string) {
 	p.removeAttr(name)
 	p.attr = append(p.attr, html.Attribute{Key: name, Val: value})

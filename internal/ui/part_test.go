@@ -27,7 +27,7 @@ func TestSplitAtTags(t *testing.T) {
 	}
 }
 
-// The parts of a page are the page.
+// Concatenating the parts reproduces the page.
 func FuzzSplit(f *testing.F) {
 	for _, seed := range []string{splitSample, "", "<", "<>", "</>", "<a/>", "<textarea><a>"} {
 		f.Add(seed)

@@ -6,94 +6,94 @@ import (
 	"time"
 )
 
-// Frame is what every page shows around its content.
+// Frame holds the data for the layout that surrounds every page.
 type Frame struct {
-	Title  string // of the browser's tab; the product's name is added
-	Self   string // address of the page, where choosing a language leads back to
-	Region string // name of the hosting region that answers
-	Brand  *Brand // nil: Domicile
-	Dev    bool   // a banner warns that this is a development region
+	Title  string // page title, without the product name
+	Self   string // URL of the page, to return to after choosing a language
+	Region string // name of the region that serves the page
+	Brand  *Brand // nil for the default brand
+	Dev    bool   // show a banner that warns of a development region
 }
 
 // Look returns the brand that the page shows.
 func (f Frame) Look() *Brand { return cmp.Or(f.Brand, Domicile) }
 
-// Region is one choice of the region picker.
+// Region is an entry in the region picker.
 type Region struct {
-	ID      string // for the form that takes a typed address along
+	ID      string // used by the form that passes the entered email address to the region
 	Name    string // "European Union"
-	URL     string // the same page in that region; unused for the present one
+	URL     string // URL of the same page in that region; unused for the current region
 	Current bool
 }
 
-// Login asks who wants to sign in, and where.
+// Login is the sign-in page, which asks for an email address and a region.
 type Login struct {
 	Frame
 	Regions      []Region
 	Remembered   bool   // this browser has signed in here before
-	Organization string // with an organization's own link: its name; then no address is asked for
-	Slug         string // and its slug
-	Plain        string // then where an address is asked for
-	Email        string // to begin with, as an application knows it; empty: none
+	Organization string // set for an organization's sign-in link, which needs no email address
+	Slug         string // slug of Organization
+	Plain        string // URL of the page that asks for an email address instead
+	Email        string // initial value supplied by an application, if any
 	ReturnTo     string
-	Back         string // path of the way back to the application that wanted the sign-in; empty: none
-	Local        string // where people without an identity provider go; empty: nowhere
-	Notice       string // a sentence above the form; empty: none
+	Back         string // path back to the application that requested the sign-in, if any
+	Local        string // URL for signing in without an identity provider; empty if not offered
+	Notice       string // optional message above the form
 }
 
-// Home says who is signed in.
+// Home is the start page of a signed-in user.
 type Home struct {
 	Frame
 	Name         string
 	Email        string
 	Organization string
-	Suspended    bool          // the organization is
-	Expires      time.Time     // of the session
-	Manage       []Destination // pages of the console
+	Suspended    bool          // the organization is suspended
+	Expires      time.Time     // when the session expires
+	Manage       []Destination // links to the console
 	Applications []Destination
 }
 
-// Destination is an application, or a page of ours, that people can go to.
+// Destination is a link to an application or to the console.
 type Destination struct {
 	Name        string
 	Description string // may be empty
 	URL         string
 }
 
-// SignOut asks whether to sign out.
+// SignOut is the page that asks the user to confirm signing out.
 type SignOut struct {
 	Frame
 	Name string
 }
 
-// Tone is the mood of a message.
+// Tone is the severity of a message.
 type Tone string
 
-// The tones.
+// Values of Tone.
 const (
 	ToneCalm    Tone = "calm"    // nothing is wrong
-	ToneNotice  Tone = "notice"  // something to do for the person or an administrator
-	ToneTrouble Tone = "trouble" // something of ours or of a provider's is wrong
+	ToneNotice  Tone = "notice"  // the user or an administrator must take action
+	ToneTrouble Tone = "trouble" // this service or an identity provider failed
 )
 
-// Message tells the person what happened and what to do next.
+// Message is a page that tells the user what happened and what to do next.
 type Message struct {
 	Frame
 	Tone      Tone
 	Heading   string
 	Text      string
-	Values    []any      // in the text, where it is a format
-	Advice    string     // what to do about it; empty: nothing
-	Reference string     // to read out to an administrator; empty: none
-	Action    string     // the button's text; empty: no button
-	Retry     string     // id of the connection that the button starts a sign-in with; empty: the button leads to Link
-	Send      string     // path that the button sends an empty form to; empty: it sends none
-	Another   string     // id of the connection at whose provider the person may choose another account; empty: not offered
-	Login     bool       // the provider ignored the request to choose an account: force a new login
-	ReturnTo  string     // where that sign-in is to lead; empty: nowhere in particular
-	Link      string     // a path on this origin, or the address of an application
-	Back      string     // path of the way back to the application that wanted the sign-in; empty: none
-	Typed     url.Values // of a form that was not accepted: a button sends it again to this page's own address, and Link opens a new tab
+	Values    []any      // arguments, if Text is a format
+	Advice    string     // suggested next step, if any
+	Reference string     // reference code to give to an administrator, if any
+	Action    string     // button label; empty for no button
+	Retry     string     // ID of the connection that the button signs in with; if empty, the button opens Link
+	Send      string     // path that the button posts an empty form to, if any
+	Another   string     // ID of the connection for choosing another account; empty if not offered
+	Login     bool       // force reauthentication, because the identity provider ignored the request to choose an account
+	ReturnTo  string     // URL to open after that sign-in, if any
+	Link      string     // path on this origin, or the URL of an application
+	Back      string     // path back to the application that requested the sign-in, if any
+	Typed     url.Values // values of a rejected form; if set, a button resubmits them to this page's URL, and Link opens in a new tab
 }
 
 func (Login) template() string   { return "login.html" }

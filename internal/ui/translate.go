@@ -8,8 +8,9 @@ import (
 	"domicile/internal/message"
 )
 
-// Translate translates a message of the API by its format. Arguments that have a label, such as fields and states, and nested messages are
-// translated too. A message without a translation stays in English, with the quoted label in place of a field's name.
+// Translate translates an API message by looking up its format. It also translates nested messages and arguments that
+// have a label, such as fields and states. A message without a translation stays in English, with each field name
+// replaced by its quoted label.
 func (l *Language) Translate(m message.Message) string {
 	if (m.Format == "%s" || m.Format == "%v") && len(m.Args) == 1 {
 		switch arg := m.Args[0].(type) {
@@ -43,8 +44,8 @@ func (l *Language) Translate(m message.Message) string {
 	return l.Text(m.Format, args...)
 }
 
-// TranslateText translates a finished English sentence by finding its format among the keys of api.json. Use it only for text that was
-// stored or came from another node. A sentence in no known format is returned unchanged.
+// TranslateText translates an already formatted English message by matching it against the formats in api.json. Use it
+// only for text that was stored or came from another node. Text that matches no format is returned unchanged.
 func (l *Language) TranslateText(english string) string {
 	if m, ok := l.catalog().Parse(english); ok {
 		return l.Translate(m)
@@ -59,7 +60,8 @@ func (l *Language) labelOrName(name string) string {
 	return name
 }
 
-// ToSentence gives a message of the API a capital letter and a full stop. The name of a parameter stays as it is written.
+// ToSentence capitalizes an API message and adds a final period. If the message starts with a parameter name that
+// contains an underscore, the name is not capitalized.
 func ToSentence(text string) string {
 	if text == "" {
 		return ""

@@ -1,3 +1,3 @@
-// Package mailtest is an SMTP server on loopback that stores and shows every mail, for tests and `domicile dev`.
-// It never forwards anything.
+// Package mailtest provides a loopback SMTP server that stores and displays every email it receives, for use in tests
+// and `domicile dev`. It never forwards email.
 package mailtest

@@ -21,35 +21,39 @@ import (
 	"github.com/emersion/go-smtp"
 )
 
-// maxMessages bounds what a sink remembers; older letters go.
+// maxMessages is the number of messages that a Sink keeps. Older messages are discarded.
 const maxMessages = 500
 
-// Message is one message in the sink.
+// Message is an email that a Sink has received.
 type Message struct {
 	Received time.Time   `json:"received"`
 	From     string      `json:"from"`
 	To       []string    `json:"to"`
 	Subject  string      `json:"subject"`
-	Body     string      `json:"body"` // its text, decoded
+	Body     string      `json:"body"` // decoded plain text part
 	HTML     string      `json:"html,omitempty"`
 	Header   mail.Header `json:"-"`
 }
 
-// Sink is the memory behind the server. The zero value takes everything from everybody.
+// Sink is an SMTP backend that stores messages in memory. The zero value accepts all messages and requires no
+// authentication.
 type Sink struct {
-	// Login, if set, must accept name and password before a letter is accepted. Set it before the server runs.
+	// Login, if non-nil, validates a username and password. Clients must then authenticate before they send a message.
+	// Set it before starting the server.
 	Login func(username, password string) bool
-	// Token, if set, must accept name and access token (XOAUTH2) before a letter is accepted. Set it before the server runs.
+	// Token, if non-nil, validates a username and access token (XOAUTH2). Clients must then authenticate before they
+	// send a message. Set it before starting the server.
 	Token func(username, token string) bool
-	// Reject, if set, gives the answer to a recipient, nil to take the letter; it is set before the server runs. It must be
-	// safe for concurrent use.
+	// Reject, if non-nil, is called for each recipient and returns the error to reply with, or nil to accept the
+	// recipient. It must be safe for concurrent use. Set it before starting the server.
 	Reject func(to string) *smtp.SMTPError
 
 	mu       sync.Mutex
 	messages []Message
 }
 
-// Server makes an SMTP server that fills the sink; the caller gives it a listener, and may give it a TLS configuration.
+// Server returns a new SMTP server that delivers to the sink. The caller provides the listener and, optionally, a TLS
+// configuration.
 func (s *Sink) Server() *smtp.Server {
 	server := smtp.NewServer(s)
 	server.Domain = "localhost"
@@ -58,7 +62,7 @@ func (s *Sink) Server() *smtp.Server {
 	server.EnableSMTPUTF8 = true
 	server.ReadTimeout = 10 * time.Second
 	server.WriteTimeout = 10 * time.Second
-	server.ErrorLog = discardLogger{} // of clients that go away
+	server.ErrorLog = discardLogger{} // do not log client disconnects
 	return server
 }
 
@@ -67,14 +71,14 @@ type discardLogger struct{}
 func (discardLogger) Printf(string, ...any) {}
 func (discardLogger) Println(...any)        {}
 
-// Messages lists what came, oldest first.
+// Messages returns the received messages, oldest first.
 func (s *Sink) Messages() []Message {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return slices.Clone(s.messages)
 }
 
-// Add stores a letter that did not arrive by SMTP.
+// Add stores a message that did not arrive over SMTP.
 func (s *Sink) Add(m Message) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -84,7 +88,8 @@ func (s *Sink) Add(m Message) {
 	}
 }
 
-// Handler shows the letters: GET / for people, GET /messages for tests.
+// Handler returns an HTTP handler that serves the messages as a web page at GET / and as JSON, for tests, at GET
+// /messages.
 func (s *Sink) Handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /messages", func(w http.ResponseWriter, _ *http.Request) {
@@ -122,7 +127,7 @@ func (s *Sink) NewSession(*smtp.Conn) (smtp.Session, error) {
 	return &session{sink: s, authenticated: s.Login == nil && s.Token == nil}, nil
 }
 
-// session is one SMTP conversation.
+// session holds the state of one SMTP connection.
 type session struct {
 	sink          *Sink
 	authenticated bool
@@ -154,7 +159,7 @@ func (s *session) Auth(string) (sasl.Server, error) {
 	}), nil
 }
 
-// xoauth2Server is the server's side of XOAUTH2.
+// xoauth2Server implements the server side of the XOAUTH2 SASL mechanism.
 type xoauth2Server struct {
 	*session
 	rejected bool
@@ -215,20 +220,21 @@ func (s *session) Data(r io.Reader) error {
 	return nil
 }
 
-// readBody returns what a message says as text and as HTML.
+// readBody returns the plain text and HTML bodies of a message.
 func readBody(message *mail.Message) (text, html string, err error) {
 	mediaType, parameters, err := mime.ParseMediaType(message.Header.Get("Content-Type"))
 	if err != nil {
 		return "", "", err
 	}
-	if mediaType == "text/plain" { // of a release that wrote no HTML
+	if mediaType == "text/plain" { // sent by an older release without HTML emails
 		body, err := io.ReadAll(quotedprintable.NewReader(message.Body))
 		return strings.ReplaceAll(string(body), "\r\n", "\n"), "", err
 	}
 	return readParts(multipart.NewReader(message.Body, parameters["boundary"]))
 }
 
-// readParts puts pictures into the HTML that shows them, as data URLs.
+// readParts returns the plain text and HTML bodies of a multipart message. It inlines attached images into the HTML as
+// data URLs.
 func readParts(parts *multipart.Reader) (text, html string, err error) {
 	for {
 		part, err := parts.NextPart() // decodes quoted-printable

@@ -10,39 +10,41 @@ import (
 	"domicile/fsm/state"
 )
 
-// AuthorizeResult is where a browser with an authorization request goes.
+// AuthorizeResult tells the caller where to send the browser after an authorization request.
 type AuthorizeResult struct {
-	// Location is an address of the application: the answer. Empty: the person has to sign in first.
+	// Location is the application's redirect URI with the authorization response. It is empty if the user must sign in
+	// first.
 	Location string
-	// Request is then to travel with the person through the sign-in, and to be given to Resume afterwards, however long it took.
-	// Demand says what the sign-in has to be.
+	// Request is the encrypted authorization request, set if the user must sign in. The caller carries it through the
+	// sign-in and then passes it to Resume, however long the sign-in takes. InspectRequest returns its requirements for
+	// the sign-in.
 	Request string
-	// Target is where that sign-in begins.
+	// Target is where the sign-in should start.
 	Target SignInTarget
-	// AccountChoice is to be answered before it; nil: there is none.
+	// AccountChoice, if non-nil, must be presented to the user before the sign-in.
 	AccountChoice *AccountChoice
 }
 
-// AuthRequirements is what a request wants of the sign-in for it (OpenID Connect Core §3.1.2.1).
+// AuthRequirements holds an authorization request's requirements for the sign-in (OpenID Connect Core §3.1.2.1).
 type AuthRequirements struct {
-	Login  bool  // the person has to authenticate again
-	Select bool  // the person is to choose an account
-	MaxAge int64 // seconds since the person authenticated; 0: no matter
+	Login  bool  // the user must reauthenticate
+	Select bool  // the user must select an account
+	MaxAge int64 // maximum authentication age in seconds; 0 means no limit
 }
 
-// authCode is an authorization code (RFC 6749 §4.1.2), sealed for its application.
+// authCode is the content of an authorization code (RFC 6749 §4.1.2). It is encrypted and bound to its application.
 type authCode struct {
 	ID        string         `json:"id"`
-	Session   []byte         `json:"s"` // hash of its cookie
-	Redirect  []byte         `json:"r"` // SHA-256 of the redirect URI that got it
-	Challenge string         `json:"c"` // S256 (RFC 7636 §4.2)
+	Session   []byte         `json:"s"` // hash of the session cookie
+	Redirect  []byte         `json:"r"` // SHA-256 of the redirect URI that the code was sent to
+	Challenge string         `json:"c"` // S256 PKCE challenge (RFC 7636 §4.2)
 	Nonce     string         `json:"n,omitempty"`
 	Scopes    []string       `json:"p"`
 	Expires   directory.Time `json:"exp"`
 }
 
-// Authorize answers an authorization request of a browser with this session cookie. Errors: *authserver.Error, with Redirect where the
-// application may be told; KindUnavailable.
+// Authorize handles an authorization request from a browser with the given session cookie. The error is either of
+// KindUnavailable or an *authserver.Error, whose Redirect is set if the error may be sent to the application.
 func (s *Service) Authorize(ctx context.Context, session string, values url.Values) (AuthorizeResult, error) {
 	result, err := s.authorize(ctx, session, values)
 	s.countAuthorization("authorize", result, err)
@@ -66,7 +68,8 @@ func (s *Service) authorize(ctx context.Context, session string, values url.Valu
 		return AuthorizeResult{}, s.unavailableError(q, err)
 	}
 	if q.requirements() != (AuthRequirements{}) {
-		// Only a session newer than the request can answer it, and this node may not know the newest yet.
+		// Only a session newer than the request can satisfy it, and this node's local view may be missing the latest
+		// sessions.
 		confirmed, err := s.Viewer.View(ctx, state.Confirmed())
 		if err != nil {
 			return AuthorizeResult{}, s.unavailableError(q, err)
@@ -76,7 +79,8 @@ func (s *Service) authorize(ctx context.Context, session string, values url.Valu
 	return s.decide(ctx, q, session)
 }
 
-// unavailableError sends the error to the application if the request is silent, and otherwise shows it to the person.
+// unavailableError converts err to a temporarily_unavailable response if the request has prompt=none. Otherwise it
+// returns err, to be shown to the user.
 func (s *Service) unavailableError(q *request, err error) error {
 	if q.Silent {
 		return s.redirectError(q, authserver.NewError(authserver.CodeUnavailable, "try again in a moment; nobody was signed out"))
@@ -84,12 +88,13 @@ func (s *Service) unavailableError(q *request, err error) error {
 	return err
 }
 
-// ErrRequest says that a request that was kept cannot be read, and that the person has to begin at the application.
+// ErrRequest means that a pending authorization request cannot be decrypted. The user must start again at the
+// application.
 var ErrRequest = authserver.NewError(authserver.CodeInvalidRequest, "the address that brought you here is incomplete, or very old")
 
-// Resume continues the request that Authorize returned after the person has signed in. After RequestLifetime the application has
-// most likely forgotten the request, and the person is sent back to start again if the application says where. Errors: those of
-// Authorize, and ErrRequest.
+// Resume continues a pending authorization request after the user has signed in. After RequestLifetime the application
+// has probably forgotten the request, so the user is sent to its initiate_login_uri instead, if it has one. Resume
+// returns the same errors as Authorize, or ErrRequest.
 func (s *Service) Resume(ctx context.Context, session, sealed string) (AuthorizeResult, error) {
 	result, err := s.resume(ctx, session, sealed)
 	s.countAuthorization("resume", result, err)
@@ -116,8 +121,9 @@ func (s *Service) resume(ctx context.Context, session, sealed string) (Authorize
 	return result, nil
 }
 
-// Abandon gives up a request that was kept, because its person cannot or will not sign in. It gives an error always: those of
-// Resume, one of which tells the application.
+// Abandon cancels a pending authorization request because the user cannot or does not want to sign in. It always
+// returns an error: normally an access_denied error that redirects to the application, and otherwise one of the errors
+// of Resume.
 func (s *Service) Abandon(ctx context.Context, sealed string) error {
 	q, err := s.loadRequest(ctx, sealed)
 	if err == nil {
@@ -127,8 +133,8 @@ func (s *Service) Abandon(ctx context.Context, sealed string) error {
 	return err
 }
 
-// InspectRequest says of which application a request that was kept is, and what the sign-in for it has to be. Of one that cannot be read it
-// says nothing: Resume refuses it.
+// InspectRequest returns the application and the sign-in requirements of a pending authorization request. It returns
+// zero values for an invalid request, which Resume will reject.
 func (s *Service) InspectRequest(sealed string) (directory.ApplicationID, AuthRequirements) {
 	q, err := s.openRequest(sealed)
 	if err != nil {
@@ -145,7 +151,7 @@ func (s *Service) openRequest(sealed string) (*request, error) {
 	return q, nil
 }
 
-// loadRequest opens a request that was kept, if its application still has that redirect URI.
+// loadRequest decrypts a pending request and checks that its redirect URI is still registered.
 func (s *Service) loadRequest(ctx context.Context, sealed string) (*request, error) {
 	q, err := s.openRequest(sealed)
 	if err != nil {
@@ -157,7 +163,8 @@ func (s *Service) loadRequest(ctx context.Context, sealed string) (*request, err
 	return q, nil
 }
 
-// lookupRegistration returns a view in which the application has this redirect URI.
+// lookupRegistration returns a view in which the redirect URI is registered for the application, or an error if it is
+// not registered.
 func (s *Service) lookupRegistration(ctx context.Context, id directory.ApplicationID, redirect string) (*state.View, error) {
 	var authErr *authserver.Error
 	view, ok, err := s.findInView(ctx, func(view *state.View) bool {
@@ -173,7 +180,8 @@ func (s *Service) lookupRegistration(ctx context.Context, id directory.Applicati
 	return view, nil
 }
 
-// decide returns a code, an error for the application, a request to sign in, or the question who goes on.
+// decide evaluates a request against the browser's session. The outcome is an authorization code, an error for the
+// application, a sign-in, or an account choice.
 func (s *Service) decide(ctx context.Context, q *request, session string) (AuthorizeResult, error) {
 	principal, err := s.Resolve(ctx, session)
 	signedOut := directory.KindOf(err) == directory.KindUnauthenticated
@@ -184,7 +192,7 @@ func (s *Service) decide(ctx context.Context, q *request, session string) (Autho
 	switch {
 	case err != nil:
 		return AuthorizeResult{}, s.unavailableError(q, err)
-	case signedOut && q.resumed: // a page, or a browser that loses its session would go to the identity provider for ever
+	case signedOut && q.resumed: // show a page, or a browser that drops its session cookie would loop through the IdP
 		return s.requireSignIn(q, SignInTarget{Hint: q.Hint, Unknown: q.Unknown})
 	case signedOut:
 		return s.requireSignIn(q, q.signInTarget(view))
@@ -201,10 +209,11 @@ func (s *Service) decide(ctx context.Context, q *request, session string) (Autho
 	return AuthorizeResult{Location: location}, err
 }
 
-// reauthenticate asks for a new sign-in if the current session does not meet the request. If the person has already signed in for this
-// request, another sign-in would not help, and the application gets an error. There is one exception: if only the time of
-// authentication is missing, the identity provider may be one that never sends it. It is then told to authenticate the person
-// now.
+// reauthenticate starts a new sign-in because the current session does not satisfy the request. If the user has already
+// signed in for this request, another attempt would not help, so the application gets an error instead.
+//
+// The exception is a session with an unknown authentication time, since some identity providers never send auth_time.
+// In that case the identity provider is asked once to reauthenticate the user.
 func (s *Service) reauthenticate(q *request, session *directory.Session, target SignInTarget) (AuthorizeResult, error) {
 	authTimeUnknown := q.MaxAge > 0 && !q.ForceLogin && knownAuthTime(session) == 0
 	switch {
@@ -217,7 +226,8 @@ func (s *Service) reauthenticate(q *request, session *directory.Session, target 
 	return s.requireSignIn(q, target)
 }
 
-// requireSignIn asks the person to sign in.
+// requireSignIn returns a result that sends the user to sign in, or a login_required error if the request has
+// prompt=none.
 func (s *Service) requireSignIn(q *request, target SignInTarget) (AuthorizeResult, error) {
 	if q.Silent {
 		return AuthorizeResult{}, s.redirectError(q, authserver.NewError(authserver.CodeLoginRequired, "nobody is signed in in this browser, or not recently enough"))
@@ -226,7 +236,7 @@ func (s *Service) requireSignIn(q *request, target SignInTarget) (AuthorizeResul
 	return AuthorizeResult{Request: sealed, Target: target}, err
 }
 
-// sealRequest seals a request for its way through the browser.
+// sealRequest encrypts a request so that the browser can carry it through the sign-in.
 func (s *Service) sealRequest(q *request) (string, error) {
 	sealed, err := sealJSON(s.requests, q, "")
 	if err != nil {
@@ -238,10 +248,11 @@ func (s *Service) sealRequest(q *request) (string, error) {
 	return sealed, nil
 }
 
-// maxPendingSize leaves room for the name of a cookie, and for the rest of an address.
+// maxPendingSize is the maximum size of an encrypted request. It leaves room for the cookie name or the rest of the
+// URL.
 const maxPendingSize = maxSealed - 300
 
-// issueCode makes the code.
+// issueCode creates an authorization code and returns the redirect URL that delivers it.
 func (s *Service) issueCode(q *request, principal Principal) (string, error) {
 	sum := sha256.Sum256([]byte(q.Redirect))
 	text, err := sealJSON(s.codes, authCode{

@@ -13,7 +13,8 @@ import (
 	"domicile/oidc/apps"
 )
 
-// wantOAuthError checks an OAuth error, and whether the application hears of it.
+// wantOAuthError checks that err is an OAuth error with the given code, and whether it is redirected to the
+// application.
 func wantOAuthError(t *testing.T, err error, code authserver.Code, redirected bool) *authserver.Error {
 	t.Helper()
 	authErr, ok := errors.AsType[*authserver.Error](err)
@@ -34,7 +35,8 @@ func wantOAuthError(t *testing.T, err error, code authserver.Code, redirected bo
 	return authErr
 }
 
-// With a session the application has its code at once; the answer says who answers (RFC 9207) and echoes the state.
+// With an existing session, the application receives a code immediately. The response includes the issuer (RFC 9207)
+// and echoes the state.
 func TestAuthorize(t *testing.T) {
 	h := newHarness(t)
 	next, err := h.Authorize(t.Context(), h.signIn(rosa, time.Time{}), authorizeParams())
@@ -46,7 +48,7 @@ func TestAuthorize(t *testing.T) {
 	}
 }
 
-// Until application and address are certain, nobody but the person is told anything.
+// Errors are never redirected until the client and its redirect URI have been validated.
 func TestAuthorize_rejectsUnregisteredRedirectURIs(t *testing.T) {
 	h := newHarness(t)
 	cookie := h.signIn(rosa, time.Time{})
@@ -71,7 +73,7 @@ func TestAuthorize_rejectsUnregisteredRedirectURIs(t *testing.T) {
 	}
 }
 
-// Everything else that is wrong is for the application.
+// Once the client and its redirect URI are valid, errors are redirected to the application.
 func TestAuthorize_redirectsErrorsToApplication(t *testing.T) {
 	h := newHarness(t)
 	cookie := h.signIn(rosa, time.Time{})
@@ -114,13 +116,13 @@ func TestAuthorize_redirectsErrorsToApplication(t *testing.T) {
 	}
 }
 
-// addOtherUser makes somebody else.
+// addOtherUser creates a second user and returns its ID.
 func addOtherUser(h *harness) directory.ResourceID {
 	h.addUser("tom")
 	return "tom"
 }
 
-// Without a session the request waits in the browser, and goes on when somebody has signed in.
+// Without a session, the browser holds the request, which resumes after the user signs in.
 func TestAuthorize_resumesAfterSignIn(t *testing.T) {
 	h := newHarness(t)
 	long := strings.Repeat("s", 2000)
@@ -150,7 +152,7 @@ func TestAuthorize_resumesAfterSignIn(t *testing.T) {
 		}
 	}
 	h.putApplication(&command.PutApplication{ID: billing, ApplicationFields: directory.ApplicationFields{Name: "Billing", RedirectURIs: []string{"https://billing.example/other"}}})
-	_, err = h.Resume(t.Context(), cookie, next.Request) // its redirect URI was taken away
+	_, err = h.Resume(t.Context(), cookie, next.Request) // the redirect URI is no longer registered
 	wantOAuthError(t, err, authserver.CodeInvalidRequest, false)
 }
 
@@ -162,7 +164,7 @@ func sealRequestWithOtherKey(t *testing.T) string {
 	return next.Request
 }
 
-// A request that does not fit a cookie is refused, not cut.
+// A request that does not fit in a cookie is rejected rather than truncated.
 func TestAuthorize_rejectsOversizedRequest(t *testing.T) {
 	h := newHarness(t)
 	long := "https://billing.example/" + strings.Repeat("p", 1900)
@@ -171,7 +173,7 @@ func TestAuthorize_rejectsOversizedRequest(t *testing.T) {
 	wantOAuthError(t, err, authserver.CodeInvalidRequest, true)
 }
 
-// prompt=none never shows a page: a code, login_required, or temporarily_unavailable.
+// With prompt=none, the result is always a code, login_required or temporarily_unavailable.
 func TestAuthorize_promptNoneNeverShowsPage(t *testing.T) {
 	h := newHarness(t)
 	_, err := h.Authorize(t.Context(), "", authorizeParams("prompt", "none"))
@@ -184,8 +186,8 @@ func TestAuthorize_promptNoneNeverShowsPage(t *testing.T) {
 	wantOAuthError(t, err, authserver.CodeLoginRequired, true)
 }
 
-// prompt=login and max_age want a sign-in that is newer than the request, and say so; one that the provider did not make the
-// person authenticate for is refused, not passed off as one, and so is one of which nobody says when that was.
+// prompt=login and max_age require a recent authentication and pass that requirement on to the sign-in. A new session
+// is rejected if the IdP did not reauthenticate the user or, for prompt=login, if the authentication time is unknown.
 func TestAuthorize_enforcesReauthentication(t *testing.T) {
 	for name, test := range map[string]struct {
 		want  apps.AuthRequirements
@@ -216,7 +218,7 @@ func TestAuthorize_enforcesReauthentication(t *testing.T) {
 				_, err = h.Resume(t.Context(), h.signIn(rosa, time.Time{}), next.Request)
 				wantOAuthError(t, err, authserver.CodeLoginRequired, true)
 			}
-			skewed := h.Now().Add(-30 * time.Second) // by a clock that is
+			skewed := h.Now().Add(-30 * time.Second) // the IdP's clock is slightly behind
 			done, err := h.Resume(t.Context(), h.signIn(rosa, skewed), next.Request)
 			if err != nil || parseQuery(t, done.Location).Get("code") == "" {
 				t.Errorf("%+v, %v", done, err)
@@ -225,7 +227,8 @@ func TestAuthorize_enforcesReauthentication(t *testing.T) {
 	}
 }
 
-// A provider that never says when people authenticate is told once to do it now; if that is not done either, it is refused.
+// If the IdP omits auth_time, it is asked once to reauthenticate the user. If the time is still unknown, the request
+// fails.
 func TestAuthorize_forcesLoginWhenAuthTimeIsUnknown(t *testing.T) {
 	h := newHarness(t)
 	next, err := h.Authorize(t.Context(), "", authorizeParams("max_age", "600"))
@@ -233,7 +236,7 @@ func TestAuthorize_forcesLoginWhenAuthTimeIsUnknown(t *testing.T) {
 		t.Fatalf("%+v, %v", next, err)
 	}
 	noAuthTime := h.signIn(rosa, time.Time{})
-	for range 3 { // coming back with the same session is no second try
+	for range 3 { // resuming with the same session does not count as another attempt
 		next, err = h.Resume(t.Context(), noAuthTime, next.Request)
 		if err != nil || h.requirementsOf(next.Request) != (apps.AuthRequirements{Login: true, MaxAge: 600}) {
 			t.Fatalf("%+v, %v", next, err)
@@ -247,11 +250,11 @@ func TestAuthorize_forcesLoginWhenAuthTimeIsUnknown(t *testing.T) {
 	}
 	_, err = h.Authorize(t.Context(), noAuthTime, authorizeParams("max_age", "600", "prompt", "none"))
 	wantOAuthError(t, err, authserver.CodeLoginRequired, true)
-	root := h.signInLocally("root@acme.example") // signed in here, and we know when
+	root := h.signInLocally("root@acme.example") // a local sign-in has a known authentication time
 	h.mustAuthorize(root, "max_age", "600")
 }
 
-// prompt=select_account wants another sign-in, and no new authentication; prompt=consent wants nothing.
+// prompt=select_account requires a new sign-in but not reauthentication. prompt=consent has no effect.
 func TestAuthorize_selectAccountRequiresNewSession(t *testing.T) {
 	h := newHarness(t)
 	old := h.signIn(rosa, h.Now().Add(-time.Hour))
@@ -269,7 +272,7 @@ func TestAuthorize_selectAccountRequiresNewSession(t *testing.T) {
 	}
 }
 
-// Somebody who gives up goes back to the application, which is told.
+// A user who cancels the sign-in is sent back to the application with an access_denied error.
 func TestAbandon(t *testing.T) {
 	h := newHarness(t)
 	next, err := h.Authorize(t.Context(), "", authorizeParams("prompt", "login"))
@@ -287,13 +290,13 @@ func TestAbandon(t *testing.T) {
 	wantOAuthError(t, h.Abandon(t.Context(), next.Request), authserver.CodeAccessDenied, true)
 }
 
-// requirementsOf is what the sign-in for a request that was kept has to be.
+// requirementsOf returns the sign-in requirements of a sealed request.
 func (h *harness) requirementsOf(sealed string) apps.AuthRequirements {
 	_, requirements := h.InspectRequest(sealed)
 	return requirements
 }
 
-// A break-glass session opens no application; the root user's does.
+// A break-glass session cannot be used with applications, but the root user's session can.
 func TestAuthorize_deniesBreakGlassSession(t *testing.T) {
 	h := newHarness(t)
 	_, err := h.Authorize(t.Context(), h.signInLocally("fire@acme.example"), authorizeParams())
@@ -301,7 +304,7 @@ func TestAuthorize_deniesBreakGlassSession(t *testing.T) {
 	h.mustAuthorize(h.signInLocally("root@acme.example"))
 }
 
-// A node that is cut off says so, and tells no application that nobody is signed in.
+// A partitioned node reports that it is unavailable instead of claiming that the user is signed out.
 func TestAuthorize_isUnavailableWhenPartitioned(t *testing.T) {
 	h := newHarness(t)
 	cookie := h.signIn(rosa, time.Time{})
@@ -313,7 +316,7 @@ func TestAuthorize_isUnavailableWhenPartitioned(t *testing.T) {
 	}
 }
 
-// Whatever an outsider sends is refused in words, and goes to registered addresses only.
+// FuzzAuthorize checks that every failure is an OAuth error and that redirects go only to registered URIs.
 func FuzzAuthorize(f *testing.F) {
 	f.Add(authorizeParams().Encode())
 	f.Add("client_id=billing&redirect_uri=" + url.QueryEscape(callback) + "&state=%0d%0a")

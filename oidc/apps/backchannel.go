@@ -12,7 +12,7 @@ import (
 	"domicile/fsm/state"
 )
 
-// logoutToken is OpenID Connect Back-Channel Logout §2.4.
+// logoutToken holds the claims of a logout token (OpenID Connect Back-Channel Logout §2.4).
 type logoutToken struct {
 	Issuer   string                  `json:"iss"`
 	Audience directory.ApplicationID `json:"aud"`
@@ -26,9 +26,9 @@ type logoutToken struct {
 
 const eventLogout = "http://schemas.openid.net/event/backchannel-logout"
 
-// buildLogoutRequest makes what tells an application that a session ended: where to post it, and the form. The address is empty when the
-// application is gone or does not want to be told. Each call makes another token, because applications refuse one that they have
-// seen. Errors: KindUnavailable.
+// buildLogoutRequest returns the URL and form body of the request that notifies an application of an ended session. The
+// URL is empty if the application was deleted or has no back-channel logout URI. Each call creates a new token, because
+// applications reject tokens that they have seen before. It may fail with KindUnavailable.
 func (s *Service) buildLogoutRequest(ctx context.Context, message *directory.Message) (uri, form string, err error) {
 	view, err := s.Viewer.View(ctx, state.Local())
 	if err != nil {
@@ -49,8 +49,9 @@ func (s *Service) buildLogoutRequest(ctx context.Context, message *directory.Mes
 	return application.BackChannelURI, url.Values{"logout_token": {token}}.Encode(), nil
 }
 
-// DeliverLogout tells an application that a session ended (Back-Channel Logout §2.5). No error: it knows, or is not to be told;
-// else the caller comes again. The error is of KindInvalid if the application works, and rejects only this logout.
+// DeliverLogout notifies an application that a session has ended (Back-Channel Logout §2.5). It returns nil if the
+// application was notified or needs no notification. On error, the caller should retry. The error is of KindInvalid if
+// the application is healthy but rejected this particular logout.
 func (s *Service) DeliverLogout(ctx context.Context, message *directory.Message) (err error) {
 	defer func() {
 		outcome := "ok"
@@ -73,7 +74,7 @@ func (s *Service) DeliverLogout(ctx context.Context, message *directory.Message)
 		return fmt.Errorf("application %s: %w", message.Application, err)
 	}
 	defer resp.Body.Close()
-	_, _ = io.CopyN(io.Discard, resp.Body, 4<<10) // so that the connection can serve the next one
+	_, _ = io.CopyN(io.Discard, resp.Body, 4<<10) // drain the body so that the connection can be reused
 	switch status := resp.StatusCode; {
 	case status/100 == 2:
 		return nil

@@ -12,27 +12,28 @@ import (
 	"domicile/fsm/state"
 )
 
-// Scopes of OpenID Connect Core §5.4.
+// Scopes defined by OpenID Connect Core §5.4.
 const (
 	scopeOpenID  = "openid"
 	scopeProfile = "profile"
 	scopeEmail   = "email"
 	scopePhone   = "phone"
-	// scopeOffline (§11) changes nothing: the operator decides which applications get refresh tokens. Libraries want it confirmed.
+	// scopeOffline (§11) has no effect, because the operator decides which applications get refresh tokens. It is
+	// supported because client libraries expect it among the granted scopes.
 	scopeOffline = "offline_access"
 )
 
-// allScopes lists them.
+// allScopes lists the supported scopes.
 var allScopes = []string{scopeOpenID, scopeProfile, scopeEmail, scopePhone, scopeOffline}
 
-// maxTeams bounds the teams in an ID token, which comes back in the address of a logout, and in a header; proxies take a few
-// KiB of either. maxUserinfoTeams bounds those in a userinfo answer.
+// maxTeams limits the teams in an ID token or identity header. ID tokens appear in logout URLs, and proxies allow only
+// a few KiB for a URL or a header. maxUserinfoTeams limits the teams in a UserInfo response.
 const (
 	maxTeams         = 50
 	maxUserinfoTeams = 1000
 )
 
-// maxAttributeBytes bounds the attributes in an ID token, for the same reason.
+// maxAttributeBytes limits the total size of the attributes in an ID token, so that the token fits in a logout URL.
 const maxAttributeBytes = 1024
 
 const (
@@ -40,8 +41,9 @@ const (
 	typeLogoutToken = "logout+jwt"
 )
 
-// Claims are what an application may know of the person behind a session. Members are claims of OpenID Connect Core §5.1, and
-// of Back-Channel Logout §2.1 (sid) and IPSIE (session_expiry); organization, role and teams are ours.
+// Claims holds the information that an application receives about the user of a session. The standard claims come from
+// OpenID Connect Core §5.1, Back-Channel Logout §2.1 (sid) and IPSIE (session_expiry). The organization, role and team
+// claims are specific to Domicile.
 type Claims struct {
 	Subject             directory.ResourceID `json:"sub"`
 	Name                string               `json:"name,omitempty"`
@@ -51,20 +53,20 @@ type Claims struct {
 	FamilyName          json.RawMessage      `json:"family_name,omitempty"`
 	Locale              json.RawMessage      `json:"locale,omitempty"`
 	Zone                json.RawMessage      `json:"zoneinfo,omitempty"`
-	Attributes          directory.Attributes `json:"attributes,omitempty"`           // those on the application's list
-	AttributesTruncated bool                 `json:"attributes_truncated,omitempty"` // userinfo has more
+	Attributes          directory.Attributes `json:"attributes,omitempty"`           // only the attributes configured for the application
+	AttributesTruncated bool                 `json:"attributes_truncated,omitempty"` // the UserInfo endpoint returns the full set
 	Email               string               `json:"email,omitempty"`
-	EmailVerified       *bool                `json:"email_verified,omitempty"`        // the address is in a domain of the organization's
-	Phone               string               `json:"phone_number,omitempty"`          // as of ITU-T E.164
-	PhoneVerified       *bool                `json:"phone_number_verified,omitempty"` // a code that was sent to it came back
+	EmailVerified       *bool                `json:"email_verified,omitempty"`        // the address is in one of the organization's domains
+	Phone               string               `json:"phone_number,omitempty"`          // in ITU-T E.164 format
+	PhoneVerified       *bool                `json:"phone_number_verified,omitempty"` // the user entered a verification code sent to the number
 	Organization        claimOrganization    `json:"organization"`
 	Role                directory.RoleID     `json:"organization_role"`
-	Roles               []directory.RoleID   `json:"organization_roles,omitempty"` // of the region's, beside it
+	Roles               []directory.RoleID   `json:"organization_roles,omitempty"` // additional region-defined roles
 	Teams               []claimTeam          `json:"teams"`
-	TeamsTruncated      bool                 `json:"teams_truncated,omitempty"` // there are more than are listed
-	TeamsURL            string               `json:"teams_endpoint,omitempty"`  // where the access token asks for them
+	TeamsTruncated      bool                 `json:"teams_truncated,omitempty"` // the user has more teams than are listed
+	TeamsURL            string               `json:"teams_endpoint,omitempty"`  // where to fetch the remaining teams with the access token
 	Session             directory.SessionID  `json:"sid"`
-	AuthTime            int64                `json:"auth_time"` // Unix seconds, as all times here
+	AuthTime            int64                `json:"auth_time"` // Unix seconds, like all timestamps here
 	Methods             []string             `json:"amr,omitempty"`
 	Context             string               `json:"acr,omitempty"`
 	SessionExpiry       int64                `json:"session_expiry"`
@@ -75,10 +77,10 @@ type claimOrganization struct {
 	Slug        string                   `json:"slug"`
 	Name        string                   `json:"name"`
 	ReferenceID string                   `json:"reference_id,omitempty"`
-	Phone       *claimPhone              `json:"phone_policy,omitempty"` // for people whom the organization provisioned
+	Phone       *claimPhone              `json:"phone_policy,omitempty"` // only for SCIM-provisioned users
 }
 
-// claimPhone is a directory.PhonePolicy, in the words of the API.
+// claimPhone is a directory.PhonePolicy with the JSON field names of the API.
 type claimPhone struct {
 	MayChange   bool `json:"may_change"`
 	MustConfirm bool `json:"must_confirm"`
@@ -91,7 +93,7 @@ type claimTeam struct {
 	ReferenceID string           `json:"reference_id,omitempty"`
 }
 
-// idToken is OpenID Connect Core §2.
+// idToken holds the claims of an ID token (OpenID Connect Core §2).
 type idToken struct {
 	Claims
 	Issuer     string                  `json:"iss"`
@@ -102,7 +104,7 @@ type idToken struct {
 	AccessHash string                  `json:"at_hash"`
 }
 
-// buildClaims derives the claims that an application gets with the scopes.
+// buildClaims returns the claims that an application receives for the given scopes, with at most teamLimit teams.
 func (s *Service) buildClaims(o *state.Organization, principal Principal, a *directory.Application, scopes []string, teamLimit int) Claims {
 	access := o.Access(principal.User, s.now())
 	c := Claims{
@@ -137,7 +139,7 @@ func (s *Service) buildClaims(o *state.Organization, principal Principal, a *dir
 	return c
 }
 
-// trimForIDToken leaves out the attributes that do not fit an ID token.
+// trimForIDToken drops the attributes that do not fit in an ID token.
 func (c Claims) trimForIDToken() Claims {
 	room := maxAttributeBytes
 	for _, name := range slices.Sorted(maps.Keys(c.Attributes)) {
@@ -151,8 +153,8 @@ func (c Claims) trimForIDToken() Claims {
 	return c
 }
 
-// organizationClaim returns the organization, and what it decides for those whom it provisioned: all others have their telephone
-// number from themselves.
+// organizationClaim returns the organization claim. It includes the phone policy only for SCIM-provisioned users,
+// because other users manage their own phone number.
 func organizationClaim(principal Principal) claimOrganization {
 	c := claimOrganization{ID: principal.Organization.ID, Slug: principal.Organization.Slug, Name: principal.Organization.Name, ReferenceID: principal.Organization.ReferenceID}
 	if principal.User.Source == directory.SourceSCIM {
@@ -162,7 +164,8 @@ func organizationClaim(principal Principal) claimOrganization {
 	return c
 }
 
-// teamClaims returns a person's teams, by name; of more than limit those of the oldest groups.
+// teamClaims returns a user's teams, sorted by name. If there are more than limit, it keeps the teams of the oldest
+// groups.
 func teamClaims(access *directory.Access, limit int) []claimTeam {
 	teams := make([]claimTeam, min(limit, len(access.Teams)))
 	for i := range teams {
@@ -173,13 +176,13 @@ func teamClaims(access *directory.Access, limit int) []claimTeam {
 	return teams
 }
 
-// authTime is when the person authenticated, as far as anybody said.
+// authTime returns when the user authenticated. If that is unknown, it returns when the session was created.
 func authTime(session *directory.Session) directory.Time {
 	return cmp.Or(session.Authed, session.Created)
 }
 
-// knownAuthTime is when the person authenticated; 0 where the identity provider did not say, and was not told to do it for this
-// session: it may have been long before.
+// knownAuthTime returns when the user authenticated. It returns 0 if the identity provider sent no auth_time and was
+// not asked to reauthenticate the user, since the authentication could then be much older than the session.
 func knownAuthTime(session *directory.Session) directory.Time {
 	if session.Kind == directory.SessionSSO {
 		return session.Authed
@@ -189,7 +192,7 @@ func knownAuthTime(session *directory.Session) directory.Time {
 
 func unixSeconds(t directory.Time) int64 { return int64(t) / 1_000_000 }
 
-// accessTokenHash is at_hash (OpenID Connect Core §3.1.3.6).
+// accessTokenHash returns the at_hash value for an access token (OpenID Connect Core §3.1.3.6).
 func accessTokenHash(token string) string {
 	sum := sha256.Sum256([]byte(token))
 	return base64.RawURLEncoding.EncodeToString(sum[:len(sum)/2])

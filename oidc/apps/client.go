@@ -7,7 +7,7 @@ import (
 	"domicile/internal/seal"
 )
 
-// authenticateClient authenticates an application; a public one only says who it is.
+// authenticateClient authenticates the application that sent r. A public client only has to provide its client ID.
 func authenticateClient(view *state.View, r *authserver.Request) (*directory.Application, error) {
 	id, secret, err := r.ClientCredentials()
 	if err != nil {
@@ -20,8 +20,8 @@ func authenticateClient(view *state.View, r *authserver.Request) (*directory.App
 	return application, nil
 }
 
-// isValidSecret compares a secret with the current one and, during a rotation, with the previous one. A public application has no
-// secret and must not send one: its developer would wrongly think that it is checked.
+// isValidSecret reports whether secret matches the application's current secret or, during a rotation, its previous
+// one. A public client must not send a secret, because its developer might wrongly assume that it is checked.
 func isValidSecret(a *directory.Application, secret string) bool {
 	if a.IsPublic() {
 		return secret == ""

@@ -1,20 +1,21 @@
-// Package apps tells the SaaS product's own applications who is signed in: as an OpenID Connect provider of the region, and as
-// the judge that a reverse proxy asks before it lets a request through.
-// It never signs anybody in, never keeps a code or a token, and never confirms a session that the ledger does not hold at
-// that moment.
+// Package apps authenticates users to the SaaS product's own applications. It acts as the region's OpenID Connect
+// provider and as a forward authentication endpoint for reverse proxies. It never signs users in itself, never stores
+// codes or tokens, and never confirms a session that is not currently in the ledger.
 //
-// The issuer is the region's URL and "/oidc", which no other issuer of the product can be: the authorization server for identity
-// providers (scim/oauth) is the region's URL itself. An application is registered by the operator, region-wide, and sees people
-// of every organization; the claims say of which one.
+// The issuer is the region's URL followed by "/oidc". This keeps it distinct from the authorization server for identity
+// providers (scim/oauth), whose issuer is the region's URL itself. The operator registers applications for the whole
+// region. They see users of every organization, and the claims identify the organization.
 //
-// Codes and access tokens are sealed: any node can open them and nothing is stored. A code buys tokens once, because the ledger
-// consumes it with the command that notes that the application knows of the session; from then on the application is told when
-// the session ends. ID tokens and access tokens live for TokenLifetime at most and never longer than the session, and an access
-// token is judged by the live session at every use: so a deactivation reaches applications at once where they ask, and within
-// TokenLifetime where they believe what they hold.
+// Authorization codes and access tokens are self-contained encrypted values that any node can decrypt. A code can be
+// redeemed only once: a single ledger command consumes it and records that the application takes part in the session.
+// From then on, the application is notified when the session ends.
 //
-// Refresh tokens are sealed too, and judged by the live session. Of those of public applications, which rotate, the session keeps
-// which one is next (directory.RefreshChain).
+// ID tokens and access tokens are valid for at most TokenLifetime and never outlive the session. An access token is
+// checked against the live session on every use. A deactivation therefore takes effect immediately for applications
+// that call the region, and within TokenLifetime for those that rely on an ID token.
 //
-// A break-glass session is for the settings of connections only: no application hears of it.
+// Refresh tokens are also encrypted and checked against the live session. Those of public clients are rotated, and the
+// session tracks which token is next (see directory.RefreshChain).
+//
+// Break-glass sessions are only for managing connection settings and are never exposed to applications.
 package apps

@@ -13,35 +13,36 @@ import (
 	"domicile/text"
 )
 
-// expectedUser is whom an application expects, as part of its request.
+// expectedUser is the part of an authorization request that describes which user the application expects.
 type expectedUser struct {
 	Hint         string                   `json:"hint,omitempty"`    // login_hint
-	Organization directory.OrganizationID `json:"org,omitempty"`     // nobody of another one answers the request
-	Domain       string                   `json:"domain,omitempty"`  // by which the organization was named: it picks the connection
-	Unknown      bool                     `json:"unknown,omitempty"` // an organization was named that is not in this region
-	movedSlug    string                   // its slug, if it has moved away: only the first redirect needs it
+	Organization directory.OrganizationID `json:"org,omitempty"`     // only users of this organization satisfy the request
+	Domain       string                   `json:"domain,omitempty"`  // set if the organization was identified by domain; selects the connection
+	Unknown      bool                     `json:"unknown,omitempty"` // the requested organization is not in this region
+	movedSlug    string                   // slug of an organization that moved away; needed only for the first redirect
 }
 
-// SignInTarget is where a sign-in begins. The zero value is the page that asks for an address.
+// SignInTarget describes where a sign-in starts. The zero value is the page that prompts for an email address.
 type SignInTarget struct {
-	Connection   directory.ConnectionID // at this identity provider, without a page
-	Organization string                 // on the page of the organization with this slug
-	Local        bool                   // on the page for its people without an identity provider
-	Unknown      bool                   // the page says that the organization is not in this region
-	Hint         string                 // who is expected; empty: anyone
+	Connection   directory.ConnectionID // redirect directly to this connection's identity provider
+	Organization string                 // show the sign-in page of the organization with this slug
+	Local        bool                   // show the organization's page for users without an identity provider
+	Unknown      bool                   // show a notice that the organization is not in this region
+	Hint         string                 // login hint for the expected user, if any
 }
 
-// AccountChoice asks which account to use, because the application expects another person than the one who is signed in.
+// AccountChoice describes a prompt to choose an account. It is shown when the application expects a different user from
+// the one who is signed in.
 type AccountChoice struct {
-	Application     string // its name
-	Organization    string // name of the one that it asked for, if the session is of another
-	ContinueRequest string // the request with which the person who is signed in goes on; empty: they cannot
+	Application     string // application name
+	Organization    string // name of the requested organization, if it differs from the session's
+	ContinueRequest string // encrypted request for continuing as the current user; empty if not allowed
 }
 
-// parseExpectedUser reads login_hint and organization. Errors: KindUnavailable.
+// parseExpectedUser parses the login_hint and organization parameters. It may fail with KindUnavailable.
 func (s *Service) parseExpectedUser(ctx context.Context, values url.Values) (expectedUser, error) {
 	var e expectedUser
-	if hint := strings.TrimFunc(values.Get("login_hint"), text.IsBlank); len(hint) <= maxLoginHint { // a longer one matches no user
+	if hint := strings.TrimFunc(values.Get("login_hint"), text.IsBlank); len(hint) <= maxLoginHint { // a longer hint cannot match any user
 		e.Hint = hint
 		if address, err := text.ParseEmail(hint); err == nil {
 			e.Hint = address
@@ -70,8 +71,8 @@ func (s *Service) parseExpectedUser(ctx context.Context, values url.Values) (exp
 	return e, nil
 }
 
-// findOrganization finds an organization, and returns the domain if that is what named it. Ids come first, so that no choice of a
-// slug or a domain can take their place.
+// findOrganization looks up an organization by ID, reference ID, slug or domain. If it matches by domain, it also
+// returns that domain. IDs are tried first, so that a slug or domain cannot shadow an ID.
 func findOrganization(view *state.View, name string) (*state.Organization, string) {
 	if o, ok := view.Organization(directory.OrganizationID(name)); ok {
 		return o, ""
@@ -90,13 +91,13 @@ func findOrganization(view *state.View, name string) (*state.Organization, strin
 	return nil, ""
 }
 
-// isOtherOrganization reports whether a person is of another organization than the one that was found.
+// isOtherOrganization reports whether principal belongs to an organization other than the requested one.
 func (e *expectedUser) isOtherOrganization(principal Principal) bool {
 	return e.Organization != "" && e.Organization != principal.Organization.ID
 }
 
-// isExpectedUser reports whether a person is whom the application expects. The hint gives way to id_token_hint, which is more exact, and to
-// prompt=select_account, with which people choose for themselves.
+// isExpectedUser reports whether principal is the user that the application expects. The login hint is ignored if the
+// request has an id_token_hint, which is more precise, or prompt=select_account, which leaves the choice to the user.
 func (q *request) isExpectedUser(principal Principal) bool {
 	if q.Unknown || q.isOtherOrganization(principal) {
 		return false
@@ -106,7 +107,8 @@ func (q *request) isExpectedUser(principal Principal) bool {
 		hint == principal.User.UserNameKey || hint == principal.Session.Email || slices.Contains(principal.User.Emails, hint)
 }
 
-// promptAccountChoice lets the person say who goes on. It always takes a click, so an identity provider that returns the wrong person causes no loop.
+// promptAccountChoice returns a result that prompts the user to choose an account. The prompt always requires a click,
+// so an identity provider that returns the wrong user cannot cause a redirect loop.
 func (s *Service) promptAccountChoice(q *request, view *state.View, principal Principal) (AuthorizeResult, error) {
 	if q.Silent {
 		return AuthorizeResult{}, s.redirectError(q, authserver.NewError(authserver.CodeLoginRequired,
@@ -134,7 +136,7 @@ func (s *Service) promptAccountChoice(q *request, view *state.View, principal Pr
 	return result, err
 }
 
-// signInTarget is where the expected person signs in. Whether a person exists makes no difference to it.
+// signInTarget returns where the expected user should sign in. The result does not depend on whether that user exists.
 func (q *request) signInTarget(view *state.View) SignInTarget {
 	e := &q.expectedUser
 	target := SignInTarget{Hint: e.Hint, Organization: e.movedSlug, Unknown: e.Unknown}
@@ -153,8 +155,8 @@ func (q *request) signInTarget(view *state.View) SignInTarget {
 		if e.Organization != "" {
 			target.Organization, target.Local = record.Slug, true
 		}
-	case domain == "" && countEnabledConnections(o) > 1 && (e.Domain == "" || q.SelectAccount): // the address has to decide
-	case q.SelectAccount, domain != "" && !slices.Contains(record.Domains, domain): // perhaps a guest, whom the identity provider does not know
+	case domain == "" && countEnabledConnections(o) > 1 && (e.Domain == "" || q.SelectAccount): // an email address is needed to select the connection
+	case q.SelectAccount, domain != "" && !slices.Contains(record.Domains, domain): // possibly a guest without an account at the IdP
 		target.Organization = record.Slug
 	default:
 		target.Connection = connection.ID
@@ -171,7 +173,8 @@ func countEnabledConnections(o *state.Organization) (n int) {
 	return n
 }
 
-// reauthTarget is where somebody who has a session signs in once more: where they did before, unless another account may be meant.
+// reauthTarget returns where a user who already has a session should sign in again. It reuses the previous sign-in
+// method, unless the request may be for a different account.
 func (q *request) reauthTarget(view *state.View, principal Principal) SignInTarget {
 	if q.SelectAccount || q.Subject != "" && q.Subject != principal.User.ID {
 		return q.signInTarget(view)

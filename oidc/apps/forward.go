@@ -10,7 +10,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// Identity headers, in the order of Identity.Values. A proxy that copies them from our answer replaces what a client sent.
+// Identity headers, in the same order as Identity.Values. A proxy copies them from the response, replacing any that the
+// client sent.
 const (
 	HeaderUser          = "X-Auth-User"
 	HeaderEmail         = "X-Auth-Email"
@@ -21,7 +22,7 @@ const (
 	HeaderSession       = "X-Auth-Session"
 	HeaderPhone         = "X-Auth-Phone"
 	HeaderPhoneVerified = "X-Auth-Phone-Verified"
-	// HeaderStart says, with a refusal, where signing in begins.
+	// HeaderStart is sent with a 401 response and holds the URL at which to start signing in.
 	HeaderStart = "X-Auth-Start"
 )
 
@@ -32,19 +33,22 @@ func Headers() []string {
 	}
 }
 
-// Identity is the person behind a request, in texts that a header can carry: printable ASCII.
+// Identity describes the user who made a request. All fields are printable ASCII, so that they can be used as header
+// values.
 type Identity struct {
 	User, Email, Name, Organization, Role, Teams, Session, Phone, PhoneVerified string
 }
 
-// Values returns the values of Headers, in their order.
+// Values returns the header values in the same order as Headers.
 func (i *Identity) Values() []string {
 	return []string{i.User, i.Email, i.Name, i.Organization, i.Role, i.Teams, i.Session, i.Phone, i.PhoneVerified}
 }
 
-// Verify judges a request by its session cookie alone, in this node's memory. E-mail and name are percent-encoded UTF-8, teams
-// are ids with commas between. Errors: KindUnauthenticated; KindForbidden of a session that is for the console only; KindUnavailable when this
-// node cannot know.
+// Verify authenticates a request by its session cookie, using this node's local state. The email address and name are
+// percent-encoded UTF-8, and the teams are a comma-separated list of IDs.
+//
+// The error is of KindUnauthenticated if the session is invalid, KindForbidden if it is restricted to the console, or
+// KindUnavailable if this node cannot tell.
 func (s *Service) Verify(ctx context.Context, session string) (identity Identity, err error) {
 	defer s.countRequest("verify", &err)
 	principal, err := s.Resolve(ctx, session)
@@ -72,7 +76,7 @@ func (s *Service) Verify(ctx context.Context, session string) (identity Identity
 		verified = strconv.FormatBool(phone.Confirmed)
 	}
 	email := principal.User.Email()
-	if principal.User.EmailUnverified { // No header says whether the address is verified, and it may be a stranger's claim.
+	if principal.User.EmailUnverified { // no header marks an address as unverified, and it may not belong to this user
 		email = ""
 	}
 	return Identity{
@@ -98,14 +102,15 @@ func teamIDs(access *directory.Access) string {
 	return list.String()
 }
 
-// StartURL is where a proxy sends people who have to sign in; it adds rd, where they wanted to go.
+// StartURL returns the URL to which a proxy redirects users who need to sign in. The proxy appends the original URL as
+// the rd parameter.
 func (s *Service) StartURL() string { return s.origin + PathStart }
 
-// maxReturnURL bounds an absolute address to go back to: it travels through the sign-in as a path of ours.
+// maxReturnURL is the maximum length of an absolute return URL, which is embedded in a local path during the sign-in.
 const maxReturnURL = 700
 
-// IsAllowedReturnURL reports whether an absolute address is ours or an application's: its origin is that of our sign-in page, of a
-// redirect URI or of an initiate_login_uri. Errors: KindUnavailable.
+// IsAllowedReturnURL reports whether an absolute URL has the same origin as the sign-in page, or as an application's
+// redirect URI or initiate_login_uri. It may fail with KindUnavailable.
 func (s *Service) IsAllowedReturnURL(ctx context.Context, rawURL string) (bool, error) {
 	if len(rawURL) > maxReturnURL || strings.ContainsFunc(rawURL, isUnsafeInURL) {
 		return false, nil
@@ -134,5 +139,6 @@ func (s *Service) IsAllowedReturnURL(ctx context.Context, rawURL string) (bool, 
 	return ok, err
 }
 
-// isUnsafeInURL finds what a browser reads otherwise than we do: spaces, controls, backslashes, and fragments that a redirect loses.
+// isUnsafeInURL reports whether r is a character that browsers may parse differently than Go does: a space, a control
+// or non-ASCII character, a backslash, or the start of a fragment, which a redirect would lose.
 func isUnsafeInURL(r rune) bool { return r <= ' ' || r > '~' || r == '\\' || r == '#' }

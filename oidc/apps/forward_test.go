@@ -10,7 +10,7 @@ import (
 	"domicile/oidc/apps"
 )
 
-// The headers say who it is, in characters that a header can carry.
+// Verify returns the user's identity as values that are safe to use in headers.
 func TestVerify(t *testing.T) {
 	h := newHarness(t)
 	h.addGroup("g1", "Engineering, \r\n evil", rosa)
@@ -58,7 +58,8 @@ func TestVerify(t *testing.T) {
 	}
 }
 
-// Browsers go to the origin of the sign-in page, whose cookie they bring; applications to the region's own address.
+// Browser endpoints are on the origin of the sign-in page, where the session cookie is set. The other endpoints use the
+// region's URL.
 func TestMetadata(t *testing.T) {
 	m := newHarness(t).Metadata()
 	if m.Issuer != issuer || m.TokenEndpoint != issuer+"/token" || m.UserinfoEndpoint != issuer+"/userinfo" || m.KeysURI != issuer+"/jwks" {
@@ -70,7 +71,7 @@ func TestMetadata(t *testing.T) {
 	}
 }
 
-// People go back to origins of applications only.
+// A return URL must be on the origin of a registered application.
 func TestIsAllowedReturnURL(t *testing.T) {
 	h := newHarness(t)
 	for address, want := range map[string]bool{
@@ -111,7 +112,7 @@ func TestIsAllowedReturnURL(t *testing.T) {
 	}
 }
 
-// What passes is of the origin that a browser sees.
+// FuzzReturnsTo checks that a browser would resolve every accepted URL to an allowed origin.
 func FuzzReturnsTo(f *testing.F) {
 	for _, address := range []string{"https://billing.example/x", "https://billing.example:443", "https://a@billing.example/", "http://[::1]/"} {
 		f.Add(address)
@@ -135,7 +136,7 @@ func FuzzReturnsTo(f *testing.F) {
 	})
 }
 
-// BenchmarkVerify is what a proxy's question costs besides HTTP, for a person in ten groups.
+// BenchmarkVerify measures a forward authentication check, excluding HTTP, for a user in ten groups.
 func BenchmarkVerify(b *testing.B) {
 	h := newHarness(b)
 	for i := range 10 {
@@ -150,7 +151,7 @@ func BenchmarkVerify(b *testing.B) {
 	}
 }
 
-// BenchmarkUserinfo is what an application's question costs besides HTTP.
+// BenchmarkUserinfo measures a UserInfo request, excluding HTTP.
 func BenchmarkUserinfo(b *testing.B) {
 	h := newHarness(b)
 	access := h.obtainTokens(h.signIn(rosa, time.Time{})).Access.Reveal()

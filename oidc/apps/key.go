@@ -17,25 +17,25 @@ import (
 	"domicile/internal/seal"
 )
 
-// keyUses are those of the keys that sign for applications, one for each algorithm.
+// keyUses lists the key types that sign tokens for applications, one per algorithm.
 var keyUses = []directory.KeyUse{directory.KeyIDToken, directory.KeyIDTokenRSA}
 
-// algorithms are those that applications choose from.
+// algorithms lists the signing algorithms that an application can choose.
 var algorithms = []jose.SignatureAlgorithm{directory.AlgorithmEC, directory.AlgorithmRSA}
 
-// signerCache remembers opened private keys by kid: opening one costs more than a signature.
+// signerCache caches decrypted private keys by key ID, because decrypting and parsing a key costs more than signing.
 type signerCache struct {
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards signers
 	signers map[string]crypto.Signer
 }
 
-// keyPlace is where the private part of a signing key is sealed, see directory.SigningKey.
+// keyPlace returns the seal.Scope that binds an encrypted private key to its ledger row. See directory.SigningKey.
 func (s *Service) keyPlace(id string) seal.Scope {
 	return directory.SigningKeyRow(id).SealContext(s.Identity.Region, s.Identity.Cluster, "")
 }
 
-// signingKey returns the key to sign with now, and its kid. A job of the leader makes the keys; a new region has none for a
-// moment.
+// signingKey returns the active signing key and its key ID. A background job on the leader generates the keys, so a new
+// region briefly has none.
 func (s *Service) signingKey(view *state.View, use directory.KeyUse) (crypto.Signer, string, error) {
 	key, ok := directory.ActiveSigningKey(view.SigningKeys(use), s.now())
 	if !ok {
@@ -69,7 +69,8 @@ func (s *Service) loadSigner(key *directory.SigningKey) (crypto.Signer, error) {
 	return signer, nil
 }
 
-// sign returns claims as a JWT for an application, of a type (RFC 8725 §3.11: a token of one type is never taken for one of another).
+// sign returns claims as a JWT signed for the application. The typ header prevents one type of token from being
+// mistaken for another (RFC 8725 §3.11).
 func (s *Service) sign(view *state.View, a *directory.Application, typ string, claims any) (string, error) {
 	key, kid, err := s.signingKey(view, a.KeyUse())
 	if err != nil {
@@ -82,7 +83,8 @@ func (s *Service) sign(view *state.View, a *directory.Application, typ string, c
 	return text, nil
 }
 
-// deterministicSigner is a key that gives the same signature for the same claims (RFC 6979), so that any node can repeat an answer.
+// deterministicSigner always produces the same signature for the same input (RFC 6979), so that any node can reproduce
+// a token response.
 type deterministicSigner struct{ crypto.Signer }
 
 func (k deterministicSigner) Sign(_ io.Reader, digest []byte, options crypto.SignerOpts) ([]byte, error) {
@@ -106,7 +108,7 @@ func signJWT(key crypto.Signer, algorithm, kid, typ string, claims any) (string,
 	return signed.CompactSerialize()
 }
 
-// idTokenHint is what an ID token of ours says, whatever its age.
+// idTokenHint holds the claims of an id_token_hint, which may have expired.
 type idTokenHint struct {
 	Issuer   string                  `json:"iss"`
 	Subject  directory.ResourceID    `json:"sub"`
@@ -116,7 +118,8 @@ type idTokenHint struct {
 
 const maxHintToken = 32 << 10 // bytes
 
-// verifyIDTokenHint reads an id_token_hint: any ID token that a key of ours signed, expired ones included (RP-Initiated Logout §2).
+// verifyIDTokenHint verifies and parses an id_token_hint. It accepts any ID token that one of this region's keys
+// signed, even an expired one (RP-Initiated Logout §2).
 func (s *Service) verifyIDTokenHint(view *state.View, text string) (idTokenHint, bool) {
 	if text == "" || len(text) > maxHintToken {
 		return idTokenHint{}, false

@@ -16,7 +16,7 @@ import (
 	"domicile/oidc/apps"
 )
 
-// algorithmAndKeyID checks a token's signature, and returns its algorithm and key.
+// algorithmAndKeyID verifies a token's signature and returns its algorithm and key ID, separated by a space.
 func (h *harness) algorithmAndKeyID(text string) string {
 	h.t.Helper()
 	h.verifyJWT(text)
@@ -24,7 +24,8 @@ func (h *harness) algorithmAndKeyID(text string) string {
 	return token.Signatures[0].Protected.Algorithm + " " + token.Signatures[0].Protected.KeyID
 }
 
-// An application that chooses RS256 has it at once, with a key set that it fetched before, in all that is signed for it.
+// Switching an application to RS256 takes effect immediately for both ID tokens and logout tokens, and adds the RSA key
+// to the key set.
 func TestToken_usesRS256WhenConfigured(t *testing.T) {
 	h := newHarness(t)
 	ec, rsa := h.FSM.View().SigningKeys(directory.KeyIDToken)[0], h.addSigningKeyFor(directory.KeyIDTokenRSA)
@@ -63,7 +64,7 @@ func TestToken_usesRS256WhenConfigured(t *testing.T) {
 	}
 }
 
-// Discovery names every claim, and all else that is offered.
+// The discovery document lists every supported claim, algorithm, grant type and scope.
 func TestMetadata_listsSupportedFeatures(t *testing.T) {
 	h := newHarness(t)
 	want := []string{"iss", "aud", "iat", "exp", "nonce", "at_hash"}

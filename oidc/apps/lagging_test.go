@@ -12,7 +12,7 @@ import (
 	"domicile/oidc/apps"
 )
 
-// laggingViewer is a node that has not applied the newest commands: its local view is an old one.
+// laggingViewer simulates a node that has not applied the latest commands, so its local view is stale.
 type laggingViewer struct {
 	*harness
 	old *state.View
@@ -25,7 +25,7 @@ func (l laggingViewer) View(ctx context.Context, f state.Freshness) (*state.View
 	return l.harness.View(ctx, f)
 }
 
-// A session that a node learns of after the request is not one that was opened for it.
+// An existing session must not count as new just because a lagging node applies it after the request arrives.
 func TestAuthorize_enforcesPromptOnLaggingNode(t *testing.T) {
 	h := newHarness(t)
 	lagging := laggingViewer{h, h.FSM.View()}

@@ -27,8 +27,8 @@ const (
 	connection directory.ConnectionID   = "connection"
 	idp                                 = "https://idp.example"
 
-	billing        directory.ApplicationID = "billing" // has a secret
-	spa            directory.ApplicationID = "spa"     // public
+	billing        directory.ApplicationID = "billing" // confidential client
+	spa            directory.ApplicationID = "spa"     // public client
 	callback                               = "https://billing.example/callback?tenant=1"
 	spaRedirectURI                         = "https://spa.example/"
 	postLogoutURI                          = "https://billing.example/bye"
@@ -39,7 +39,7 @@ const (
 	s256     = "E9Melhoa2OwvFrEMTJguCHaoeK1t8URWbuGJSstw-cM"
 )
 
-// harness is a ledger with an organization and two applications, and the service over it.
+// harness is a Service backed by a test ledger with one organization and two applications.
 type harness struct {
 	*apps.Service
 	*fsmtest.Ledger
@@ -67,7 +67,7 @@ func newHarness(t testing.TB) *harness {
 	return h
 }
 
-// newNode makes a service of the same region.
+// newNode returns another Service for the same region.
 func (h *harness) newNode(ring *seal.Keyring) *apps.Service {
 	return apps.New(apps.Deps{
 		Proposer: h, Viewer: h, Keyring: ring, Identity: identity(), NewID: seal.NewID, Now: h.Now, Resolve: h.resolve, Touch: h.touch,
@@ -76,7 +76,7 @@ func (h *harness) newNode(ring *seal.Keyring) *apps.Service {
 	})
 }
 
-// resolve is what the sign-in service does.
+// resolve stands in for the sign-in service's session lookup.
 func (h *harness) resolve(ctx context.Context, cookie string) (apps.Principal, error) {
 	view, err := h.View(ctx, state.Local())
 	if err != nil {
@@ -91,14 +91,14 @@ func (h *harness) resolve(ctx context.Context, cookie string) (apps.Principal, e
 	return apps.Principal{User: user, Organization: o.Record(), Session: session}, nil
 }
 
-// touch is what the sign-in service does, a little later.
+// touch stands in for the sign-in service's activity tracking, but writes immediately.
 func (h *harness) touch(session *directory.Session) {
 	if now := directory.Time(h.Now().UnixMicro()); session.ShouldTouch(now) {
 		h.MustApply("", &command.TouchSessions{Uses: []command.SessionUse{{Hash: session.Hash, At: now}}})
 	}
 }
 
-// Now is the ledger's, not the service's way to ask for it.
+// Now returns the ledger's time. It resolves the ambiguity between Ledger.Now and the Service's Now field.
 func (h *harness) Now() time.Time { return h.Ledger.Now() }
 
 func (h *harness) addUser(id directory.ResourceID, emails ...string) {
@@ -133,7 +133,7 @@ func (h *harness) registerApplication(id directory.ApplicationID, hash directory
 	})
 }
 
-// putApplication writes an application over the one that is there.
+// putApplication creates or replaces an application.
 func (h *harness) putApplication(p *command.PutApplication) {
 	h.t.Helper()
 	if old, ok := h.FSM.View().Application(p.ID); ok {
@@ -142,7 +142,7 @@ func (h *harness) putApplication(p *command.PutApplication) {
 	h.MustApply("", p)
 }
 
-// updateApplication changes what is chosen about an application.
+// updateApplication applies change to an application's settings.
 func (h *harness) updateApplication(id directory.ApplicationID, change func(*directory.ApplicationFields)) {
 	h.t.Helper()
 	a, _ := h.FSM.View().Application(id)
@@ -151,7 +151,7 @@ func (h *harness) updateApplication(id directory.ApplicationID, change func(*dir
 	h.putApplication(p)
 }
 
-// addSigningKey makes a signing key and returns its id.
+// addSigningKey adds an ES256 signing key and returns its ID.
 func (h *harness) addSigningKey() string { return h.addSigningKeyFor(directory.KeyIDToken) }
 
 func (h *harness) addSigningKeyFor(use directory.KeyUse) string {
@@ -180,7 +180,8 @@ func (h *harness) addSigningKeyFor(use directory.KeyUse) string {
 	return id
 }
 
-// signIn opens a session and returns its cookie. authed is when the provider says that the person authenticated.
+// signIn opens a session and returns its cookie. The authed argument is the auth_time reported by the IdP, or zero for
+// none.
 func (h *harness) signIn(id directory.ResourceID, authed time.Time) string {
 	h.t.Helper()
 	cookie := seal.NewID()
@@ -199,7 +200,7 @@ func (h *harness) signIn(id directory.ResourceID, authed time.Time) string {
 	return cookie
 }
 
-// signInLocally opens a session of the root user, or a break-glass one, and returns its cookie.
+// signInLocally opens a root or break-glass session and returns its cookie.
 func (h *harness) signInLocally(email string) string {
 	h.t.Helper()
 	cookie := seal.NewID()
@@ -220,7 +221,8 @@ func (h *harness) session(cookie string) *directory.Session {
 	return session
 }
 
-// authorizeParams is a good authorization request of billing, but for the pairs: an empty value takes the parameter away.
+// authorizeParams returns a valid authorization request for the billing application, with the given name-value pairs as
+// overrides. An empty value removes the parameter.
 func authorizeParams(pairs ...string) url.Values {
 	values := url.Values{
 		"response_type": {"code"}, "client_id": {string(billing)}, "redirect_uri": {callback}, "scope": {"openid profile email"},
@@ -239,7 +241,7 @@ func overrideParams(values url.Values, pairs ...string) url.Values {
 	return values
 }
 
-// mustAuthorize walks to a code.
+// mustAuthorize sends an authorization request and returns the code.
 func (h *harness) mustAuthorize(cookie string, pairs ...string) string {
 	h.t.Helper()
 	next, err := h.Authorize(h.t.Context(), cookie, authorizeParams(pairs...))
@@ -262,7 +264,8 @@ func parseQuery(t testing.TB, rawURL string) url.Values {
 	return u.Query()
 }
 
-// codeGrantRequest is a good token request of billing, but for the pairs.
+// codeGrantRequest returns a valid token request for the billing application, with the given name-value pairs as
+// overrides.
 func codeGrantRequest(code string, pairs ...string) authserver.Request {
 	return authserver.Request{Form: overrideParams(url.Values{
 		"grant_type": {"authorization_code"}, "code": {code}, "redirect_uri": {callback}, "code_verifier": {verifier},
@@ -279,7 +282,7 @@ func (h *harness) obtainTokens(cookie string) apps.Tokens {
 	return tokens
 }
 
-// verifyJWT checks a token's signature against the published keys, and returns its header's typ and its claims.
+// verifyJWT verifies a token against the published keys and returns its typ header and its claims.
 func (h *harness) verifyJWT(text string) (typ string, claims map[string]any) {
 	h.t.Helper()
 	set, err := h.KeySet(h.t.Context())

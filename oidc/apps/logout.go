@@ -10,35 +10,39 @@ import (
 	"domicile/fsm/state"
 )
 
-// LogoutResult is what a logout request of an application comes to.
+// LogoutResult tells the caller how to proceed with an application's logout request.
 type LogoutResult struct {
-	// NeedsConfirmation: the person has to say that this is wanted, because no ID token of this very session confirms it.
+	// NeedsConfirmation reports whether the user must confirm the logout, because the request has no ID token for the
+	// browser's current session.
 	NeedsConfirmation bool
-	// OtherSession: the logout is about a session that this browser does not have. The browser's own session, if any, must stay.
+	// OtherSession reports whether the logout targets a session that this browser does not have. The browser's own
+	// session, if any, must stay open.
 	OtherSession bool
-	// Location is the application's address to go to when the session has ended; empty: stay here.
+	// Location is the application's post-logout redirect URL, or empty if there is none.
 	Location string
-	// SealedLocation is Location for a browser that first goes to its identity provider: to be kept there and given to Onward when it is
-	// back. Empty where there is no Location, or where it does not fit a cookie.
+	// SealedLocation is an encrypted form of Location for a browser that visits its identity provider first. The caller
+	// stores it in a cookie and passes it to ResumeLogout when the browser returns. It is empty if Location is empty or
+	// too long for a cookie.
 	SealedLocation string
-	// Application and Person are what to call them when asking; Application is empty where none is named.
+	// Application and DisplayName are the names of the application and the user for the confirmation page. Application
+	// is empty if the request does not identify one.
 	Application string
 	DisplayName string
-	// Parameters are to be sent back with the answer.
+	// Parameters must be submitted with the confirmation form.
 	Parameters url.Values
 }
 
-// fieldSession is the parameter of the question's form that has a sealed hinted.
+// fieldSession is the field of the confirmation form that holds an encrypted logoutTarget.
 const fieldSession = "session"
 
-// logoutTarget is the session of an id_token_hint that the person is asked about. The form has it in place of the token, which names the
-// person.
+// logoutTarget identifies the session that an id_token_hint refers to. The confirmation form carries it instead of the
+// token, which contains personal data.
 type logoutTarget struct {
 	Session      directory.SessionID `json:"sid"`
 	OtherSession bool                `json:"elsewhere,omitempty"`
 }
 
-// postLogoutRedirect is where an application wants a browser after a logout, sealed.
+// postLogoutRedirect is the content of LogoutResult.SealedLocation.
 type postLogoutRedirect struct {
 	Application directory.ApplicationID `json:"app"`
 	Redirect    string                  `json:"uri"`
@@ -54,8 +58,9 @@ func (r *postLogoutRedirect) location() string {
 	return withQuery(r.Redirect, query)
 }
 
-// Logout judges a logout request (OpenID Connect RP-Initiated Logout §2) of a browser with this session cookie. The caller ends
-// the browser's session, or asks and calls ConfirmLogout. Errors: *authserver.Error without Redirect; KindUnavailable.
+// Logout validates a logout request (OpenID Connect RP-Initiated Logout §2) from a browser with the given session
+// cookie. Depending on the result, the caller either ends the browser's session, or prompts the user and then calls
+// ConfirmLogout. The error is either of KindUnavailable or an *authserver.Error without Redirect.
 func (s *Service) Logout(ctx context.Context, session string, values url.Values) (res LogoutResult, err error) {
 	defer s.countRequest("logout", &err)
 	if authErr := authserver.RejectDuplicates(values); authErr != nil {
@@ -91,7 +96,7 @@ func (s *Service) Logout(ctx context.Context, session string, values url.Values)
 	if err != nil || other == nil {
 		return res, err
 	}
-	// ID tokens appear in addresses and logs, so following a link that has one must not end a session.
+	// ID tokens appear in URLs and logs, so merely following a link that contains one must not end a session.
 	res.NeedsConfirmation = true
 	if principal.Session == nil || principal.Session.Organization != other.Organization || principal.Session.User != other.User {
 		res.OtherSession, res.DisplayName = true, ""
@@ -101,8 +106,9 @@ func (s *Service) Logout(ctx context.Context, session string, values url.Values)
 	return res, err
 }
 
-// ConfirmLogout takes the Parameters of a question that the person has confirmed, and ends the session of the request's
-// id_token_hint. The caller ends the browser's session, unless Elsewhere is set. Errors: as for Logout.
+// ConfirmLogout ends the session identified by the request's id_token_hint after the user has confirmed the logout. The
+// values are the Parameters that Logout returned. The caller must end the browser's session unless OtherSession is set.
+// It returns the same errors as Logout.
 func (s *Service) ConfirmLogout(ctx context.Context, session string, values url.Values) (LogoutResult, error) {
 	res, err := s.Logout(ctx, session, values)
 	if err != nil || !values.Has(fieldSession) {
@@ -126,7 +132,7 @@ func (s *Service) ConfirmLogout(ctx context.Context, session string, values url.
 	return res, result.Err()
 }
 
-// findLiveSession finds a session by its id. It returns nil if the session has ended. Errors: KindUnavailable.
+// findLiveSession returns the session with the given ID, or nil if it has ended. It may fail with KindUnavailable.
 func (s *Service) findLiveSession(ctx context.Context, id directory.SessionID) (*directory.Session, error) {
 	view, found, err := s.findInView(ctx, func(view *state.View) bool {
 		session, ok := view.SessionByID(id)
@@ -139,7 +145,7 @@ func (s *Service) findLiveSession(ctx context.Context, id directory.SessionID) (
 	return session, nil
 }
 
-// setPostLogoutRedirect finds out where to go afterwards.
+// setPostLogoutRedirect validates post_logout_redirect_uri and fills in the application and redirect fields of res.
 func (s *Service) setPostLogoutRedirect(view *state.View, id directory.ApplicationID, values url.Values, res *LogoutResult) *authserver.Error {
 	res.Parameters = make(url.Values)
 	application, known := view.Application(id)
@@ -167,8 +173,9 @@ func (s *Service) setPostLogoutRedirect(view *state.View, id directory.Applicati
 	return nil
 }
 
-// ResumeLogout returns where a browser goes that was at its identity provider to be signed out: the Location of what was kept, if it is
-// not older than RequestLifetime and the application still has that address; else nothing.
+// ResumeLogout returns the post-logout redirect URL for a browser that has returned from signing out at its identity
+// provider. It returns "" if sealed is invalid or older than RequestLifetime, or if the URI is no longer registered for
+// the application.
 func (s *Service) ResumeLogout(ctx context.Context, sealed string) string {
 	var target postLogoutRedirect
 	if err := openJSON(s.logouts, sealed, "", &target); err != nil || s.now() >= target.Expires {

@@ -17,7 +17,8 @@ import (
 	"domicile/oidc/apps"
 )
 
-// An ID token of this very session confirms the wish, whatever its age; everything else asks the person.
+// An ID token for the current session skips the confirmation, even if it has expired. In all other cases a signed-in
+// user must confirm the logout.
 func TestLogout(t *testing.T) {
 	h := newHarness(t)
 	cookie := h.signIn(rosa, time.Time{})
@@ -64,7 +65,7 @@ func TestLogout(t *testing.T) {
 			if !res.NeedsConfirmation {
 				return
 			}
-			// The answer to the question leads to the same place.
+			// Submitting the confirmation form leads to the same location.
 			confirmed, err := h.Logout(t.Context(), "", res.Parameters)
 			if err != nil || confirmed.Location != test.location {
 				t.Errorf("after the question: %+v, %v", confirmed, err)
@@ -92,7 +93,7 @@ func TestLogout(t *testing.T) {
 	}
 }
 
-// Where an application wants a browser after its provider's logout is sealed, for a while, and has to be the application's still.
+// The sealed post-logout redirect is tamper-proof, expires, and is honored only while its URI is still registered.
 func TestResumeLogout(t *testing.T) {
 	h := newHarness(t)
 	logout := func(state string) apps.LogoutResult {
@@ -136,7 +137,8 @@ func TestResumeLogout(t *testing.T) {
 	}
 }
 
-// startLogoutReceiver is an application's back-channel endpoint.
+// startLogoutReceiver starts a back-channel logout endpoint that responds with status. The posts function closes the
+// server and returns the request bodies.
 func startLogoutReceiver(t *testing.T, status int) (address string, posts func() []string) {
 	var bodies []string
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -151,7 +153,7 @@ func startLogoutReceiver(t *testing.T, status int) (address string, posts func()
 	return server.URL, func() []string { server.Close(); return bodies }
 }
 
-// Applications that know of a session are told that it ended; each telling is a token of its own.
+// Applications that take part in a session are notified when it ends. Each delivery uses a new logout token.
 func TestDeliverLogout(t *testing.T) {
 	h := newHarness(t)
 	address, posts := startLogoutReceiver(t, http.StatusNoContent)
@@ -195,7 +197,8 @@ func TestDeliverLogout(t *testing.T) {
 	}
 }
 
-// What cannot be delivered comes again; an application that is gone, or does not want to know, needs none.
+// A failed delivery returns an error so that it is retried. A deleted application, or one without a back-channel logout
+// URI, needs no delivery.
 func TestDeliverLogout_reportsFailedDeliveries(t *testing.T) {
 	h := newHarness(t)
 	message := &directory.Message{Kind: directory.MessageLogout, Organization: acme, Application: billing, Subject: "rosa", Detail: "sid"}
@@ -210,7 +213,7 @@ func TestDeliverLogout_reportsFailedDeliveries(t *testing.T) {
 		}
 	}
 	address, posts := startLogoutReceiver(t, http.StatusOK)
-	posts() // closes it
+	posts() // closes the server
 	h.putApplication(&command.PutApplication{ID: billing, ApplicationFields: directory.ApplicationFields{Name: "Billing", RedirectURIs: []string{callback}, BackChannelURI: address}})
 	if err := h.DeliverLogout(t.Context(), message); err == nil {
 		t.Error("nobody listens, and it passed")

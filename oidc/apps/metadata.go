@@ -10,12 +10,13 @@ import (
 	"domicile/fsm/state"
 )
 
-// Paths below the region's URL; those that browsers go to are below the origin of the sign-in page.
+// Endpoint paths. Browser-facing paths are relative to the origin of the sign-in page, and the others to the region's
+// URL.
 const (
 	PathMetadata  = directory.PathIssuer + "/.well-known/openid-configuration"
 	PathKeys      = directory.PathIssuer + "/jwks"
 	PathAuthorize = directory.PathIssuer + "/authorize"
-	PathToken     = directory.PathIssuer + "/token" //nolint:gosec // an address, not a credential
+	PathToken     = directory.PathIssuer + "/token"
 	PathUserinfo  = directory.PathIssuer + "/userinfo"
 	PathLogout    = directory.PathIssuer + "/logout"
 	PathVerify    = "/auth/verify"
@@ -48,7 +49,7 @@ type Metadata struct {
 	BackChannelSession    bool     `json:"backchannel_logout_session_supported"`
 }
 
-// Metadata describes this provider.
+// Metadata returns the provider's discovery document.
 func (s *Service) Metadata() Metadata {
 	return Metadata{
 		Issuer:                s.issuer,
@@ -73,7 +74,8 @@ func (s *Service) Metadata() Metadata {
 	}
 }
 
-// claimNames lists all that an ID token can have, so that no claim is forgotten in the metadata.
+// claimNames returns the names of all claims that an ID token can contain. It uses reflection so that the discovery
+// document cannot miss a claim.
 func claimNames() []string {
 	var names []string
 	for _, field := range reflect.VisibleFields(reflect.TypeFor[idToken]()) {
@@ -89,8 +91,9 @@ type KeySet struct {
 	Keys []json.RawMessage `json:"keys"`
 }
 
-// KeySet returns the public keys whose signatures may be believed now. Those of RS256 are there only while an application has
-// chosen it: programs written before may take every key for an EC key. Errors: KindUnavailable.
+// KeySet returns the public keys that are currently valid for verifying tokens. RS256 keys are included only while an
+// application uses that algorithm, because older clients may assume that every key is an EC key. It may fail with
+// KindUnavailable.
 func (s *Service) KeySet(ctx context.Context) (KeySet, error) {
 	view, err := s.Viewer.View(ctx, state.Local())
 	if err != nil {

@@ -8,8 +8,9 @@ import (
 	"domicile/fsm/state"
 )
 
-// UsesOtherSchemes reports whether browsers are sent to some application by another scheme than these, such as "https:". A node that
-// cannot know says no: it sends nobody anywhere.
+// UsesOtherSchemes reports whether any application has a redirect, logout or initiate-login URI whose scheme is not in
+// schemes. Schemes include the colon, as in "https:". It returns false if this node cannot serve reads, since the node
+// then issues no redirects.
 func (s *Service) UsesOtherSchemes(ctx context.Context, schemes []string) bool {
 	view, err := s.Viewer.View(ctx, state.Local())
 	if err != nil {

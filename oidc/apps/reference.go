@@ -12,11 +12,12 @@ import (
 	"domicile/fsm/state"
 )
 
-// PathReferenceID is where an application says which id somebody has in its own database.
+// PathReferenceID is the endpoint at which an application registers its own ID for a user.
 const PathReferenceID = directory.PathIssuer + "/reference-id"
 
-// SetReferenceID gives the person behind an access token a reference id, unless they have another one. It takes the client secret, because people
-// can see their own tokens and must not choose whose row is theirs. Errors: *authserver.Error without Redirect, KindUnavailable.
+// SetReferenceID sets the reference ID of an access token's user, unless the user already has a different one. It
+// requires the client secret, because users can see their own tokens and must not be able to claim another user's
+// record in the application. The error is either of KindUnavailable or an *authserver.Error without Redirect.
 func (s *Service) SetReferenceID(ctx context.Context, r authserver.Request) (err error) {
 	defer s.countRequest("reference_id", &err)
 	if authErr := authserver.RejectDuplicates(r.Form); authErr != nil {

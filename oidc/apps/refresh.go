@@ -12,12 +12,13 @@ import (
 	"domicile/internal/seal"
 )
 
-// refreshToken is one, sealed for its application. It has no end of its own: the session is asked at each use.
+// refreshToken is the content of a refresh token. It is encrypted and bound to its application. It has no expiry of its
+// own, because the session is checked on every use.
 type refreshToken struct {
-	Session []byte   `json:"s"` // hash of its cookie
+	Session []byte   `json:"s"` // hash of the session cookie
 	Scopes  []string `json:"p"`
 	Chain   uint64   `json:"c"`           // seq of the command that consumed the code
-	Turn    uint64   `json:"t,omitempty"` // of a public application: see directory.RefreshChain
+	Turn    uint64   `json:"t,omitempty"` // rotation counter for public clients; see directory.RefreshChain
 }
 
 func (s *Service) sealRefreshToken(a *directory.Application, t refreshToken) (seal.Secret, error) {
@@ -25,12 +26,13 @@ func (s *Service) sealRefreshToken(a *directory.Application, t refreshToken) (se
 	return seal.NewSecret(text), err
 }
 
-// refresh gives tokens for a refresh token (RFC 6749 §6, OpenID Connect Core §12). An application with a secret keeps its refresh
-// token, which is worth nothing without the secret, and nothing is written. A public one gets the next.
+// refresh handles the refresh_token grant (RFC 6749 §6, OpenID Connect Core §12). A confidential client keeps its
+// refresh token, which is useless without the client secret, so no ledger write is needed. A public client's refresh
+// token is rotated.
 func (s *Service) refresh(ctx context.Context, view *state.View, a *directory.Application, r *authserver.Request) (Tokens, error) {
 	var t refreshToken
 	if !a.RefreshTokens {
-		// Not unauthorized_client: invalid_grant is what makes libraries sign in again.
+		// Use invalid_grant rather than unauthorized_client, because it causes client libraries to start a new sign-in.
 		return Tokens{}, authserver.NewError(authserver.CodeInvalidGrant, "this application is not registered for refresh tokens")
 	}
 	if err := openJSON(s.refreshes, r.Form.Get("refresh_token"), string(a.ID), &t); err != nil {
@@ -61,12 +63,12 @@ func (s *Service) refresh(ctx context.Context, view *state.View, a *directory.Ap
 	return tokens, err
 }
 
-// rotateRefreshToken uses a refresh token up, and returns when it was used first. All of the answer follows from that time, so a repeat gets the
-// same one from any node.
+// rotateRefreshToken consumes a refresh token and returns the time of its first use. The whole token response is
+// derived from that time, so a retried request gets an identical response from any node.
 func (s *Service) rotateRefreshToken(ctx context.Context, a *directory.Application, session *directory.Session, t refreshToken) (directory.Time, error) {
 	errRevoked := authserver.NewError(authserver.CodeInvalidGrant, "the refresh token has ended")
 	if _, ok := session.Chain(a.ID, t.Chain); !ok {
-		return 0, errRevoked // without a write, however often it comes
+		return 0, errRevoked // no ledger write, however often the token is presented
 	}
 	result, err := s.proposeAsApplication(ctx, a, session, &command.RotateRefresh{Session: session.Hash, Application: a.ID, Chain: t.Chain, Turn: t.Turn})
 	switch kind := directory.KindOf(err); {
@@ -78,8 +80,8 @@ func (s *Service) rotateRefreshToken(ctx context.Context, a *directory.Applicati
 	return result.Modified, err
 }
 
-// validateRefreshScopes returns the scopes of a refresh, which may ask for fewer than were granted. As in an authorization request, those that mean
-// nothing here are ignored.
+// validateRefreshScopes returns the scopes for a refresh request, which may be a subset of the granted scopes. As in an
+// authorization request, unknown scopes are ignored.
 func validateRefreshScopes(granted []string, scopeParam string) ([]string, error) {
 	requested := strings.Fields(scopeParam)
 	if len(requested) == 0 {

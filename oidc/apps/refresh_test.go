@@ -18,7 +18,7 @@ import (
 	"domicile/oidc/apps"
 )
 
-// newRefreshHarness is a harness whose applications both get refresh tokens, and whose clock stands.
+// newRefreshHarness returns a harness with a stopped clock and with refresh tokens enabled for both applications.
 func newRefreshHarness(t *testing.T) *harness {
 	h := newHarness(t)
 	h.Stop(h.Now())
@@ -28,7 +28,7 @@ func newRefreshHarness(t *testing.T) *harness {
 	return h
 }
 
-// firstRefreshToken walks to the first refresh token of an application.
+// firstRefreshToken runs the authorization code flow for an application and returns the refresh token that it issues.
 func (h *harness) firstRefreshToken(id directory.ApplicationID, cookie string) seal.Secret {
 	h.t.Helper()
 	if id == billing {
@@ -42,7 +42,7 @@ func (h *harness) firstRefreshToken(id directory.ApplicationID, cookie string) s
 	return tokens.Refresh
 }
 
-// newRefreshRequest is a good request with a refresh token, but for the pairs.
+// newRefreshRequest returns a valid refresh token request. The key-value pairs override its form parameters.
 func newRefreshRequest(id directory.ApplicationID, token seal.Secret, pairs ...string) authserver.Request {
 	form := url.Values{"grant_type": {"refresh_token"}, "refresh_token": {token.Reveal()}, "client_id": {string(id)}}
 	if id == billing {
@@ -70,7 +70,8 @@ func tokenStrings(t apps.Tokens) [3]string {
 	return [3]string{t.Access.Reveal(), t.ID.Reveal(), t.Refresh.Reveal()}
 }
 
-// An application with a secret keeps its refresh token, which buys the claims of now, and costs no write.
+// A confidential client keeps the same refresh token. Each refresh returns the current claims and does not write to the
+// ledger.
 func TestRefresh_confidential(t *testing.T) {
 	h := newRefreshHarness(t)
 	first := h.obtainTokens(h.signIn(rosa, h.Now()))
@@ -98,8 +99,8 @@ func TestRefresh_confidential(t *testing.T) {
 	}
 }
 
-// A public application gets the next token. A repeat within a minute gets the same answer, from another node too; a later one ends
-// the chain, and no other.
+// A public client gets a new refresh token with each refresh. Reusing a token within a minute returns the same
+// response, even from another node. Reusing it later revokes its refresh chain, but no other chain.
 func TestRefresh_rotates(t *testing.T) {
 	h := newRefreshHarness(t)
 	cookie := h.signIn(rosa, h.Now())
@@ -152,7 +153,7 @@ func TestRefresh_concurrent(t *testing.T) {
 	h.mustRefresh(spa, responses[0].Refresh)
 }
 
-// Neither a node that is cut off nor a lost reply of the leader signs anybody out.
+// A refresh token stays valid if the node is partitioned or if the leader's reply is lost.
 func TestRefresh_unavailable(t *testing.T) {
 	h := newRefreshHarness(t)
 	token := h.firstRefreshToken(spa, h.signIn(rosa, h.Now()))
@@ -172,7 +173,7 @@ func TestRefresh_unavailable(t *testing.T) {
 	h.mustRefresh(spa, h.mustRefresh(spa, token).Refresh)
 }
 
-// resetAcmePolicy changes what the operator decides about acme.
+// resetAcmePolicy resets the settings of the acme organization to their defaults, with change applied.
 func (h *harness) resetAcmePolicy(change func(*command.OrganizationFields)) {
 	h.t.Helper()
 	o, _ := h.FSM.View().Organization(acme)
@@ -205,13 +206,13 @@ func TestRefresh_endsWithTheSession(t *testing.T) {
 			next := h.mustRefresh(spa, used).Refresh
 			end(h, cookie)
 			h.wantRefreshRejected(t, billing, confidential)
-			h.wantRefreshRejected(t, spa, used) // also in its minute
+			h.wantRefreshRejected(t, spa, used) // even within the one-minute grace period
 			h.wantRefreshRejected(t, spa, next)
 		})
 	}
 }
 
-// A refresh is a use of the session.
+// A refresh counts as session activity, so it resets the idle timeout.
 func TestRefresh_idle(t *testing.T) {
 	for _, id := range []directory.ApplicationID{billing, spa} {
 		h := newRefreshHarness(t)
@@ -230,7 +231,7 @@ func TestRefresh_idle(t *testing.T) {
 	}
 }
 
-// What is refused uses nothing up.
+// A rejected request does not consume the refresh token.
 func TestRefresh_rejectsInvalidRequests(t *testing.T) {
 	h := newRefreshHarness(t)
 	cookie := h.signIn(rosa, h.Now())
@@ -262,7 +263,8 @@ func TestRefresh_rejectsInvalidRequests(t *testing.T) {
 	wantOAuthError(t, err, authserver.CodeInvalidClient, false)
 }
 
-// The registration decides about refresh tokens, and the scopes of the answer say so. A refresh may ask for less, this once.
+// The application's settings determine whether a refresh token is issued, and the scopes in the response reflect that.
+// A refresh may request fewer scopes without affecting later refreshes.
 func TestRefresh_scopes(t *testing.T) {
 	h := newHarness(t)
 	cookie := h.signIn(rosa, h.Now())
@@ -284,7 +286,7 @@ func TestRefresh_scopes(t *testing.T) {
 	}
 }
 
-// An application that signs in again and again loses the chain that it has not used for longest.
+// When a session reaches its limit of refresh chains, the least recently used chain is evicted.
 func TestRefresh_bounded(t *testing.T) {
 	h := newRefreshHarness(t)
 	cookie := h.signIn(rosa, h.Now())

@@ -20,15 +20,16 @@ const (
 	promptLogin   = "login"
 	promptSelect  = "select_account"
 
-	// What comes back to the application, or is kept while a person signs in; all of it has to fit a cookie.
+	// Limits on the parameters that are echoed to the application or held during sign-in. Together they must fit in a
+	// cookie.
 	maxState     = 2000
 	maxNonce     = 300
-	maxLoginHint = 254 // of an e-mail address, RFC 5321 §4.5.3.1
+	maxLoginHint = 254 // maximum length of an email address (RFC 5321 §4.5.3.1)
 	maxMaxAge    = 10 * 365 * 24 * 3600
 )
 
-// request is an authorization request (OpenID Connect Core §3.1.2.1) of an application whose redirect URI it is. It travels,
-// sealed, with its person through the pages of the sign-in.
+// request is an authorization request (OpenID Connect Core §3.1.2.1) whose redirect URI has been validated. The browser
+// carries it in encrypted form while the user signs in.
 type request struct {
 	Application   directory.ApplicationID `json:"app"`
 	Redirect      string                  `json:"uri"`
@@ -37,20 +38,20 @@ type request struct {
 	Challenge     string                  `json:"pkce"`
 	Scopes        []string                `json:"scopes"`
 	Silent        bool                    `json:"silent,omitempty"` // prompt=none
-	ForceLogin    bool                    `json:"again,omitempty"`  // prompt=login, or max_age=0, which is the same
+	ForceLogin    bool                    `json:"again,omitempty"`  // prompt=login or its equivalent, max_age=0
 	SelectAccount bool                    `json:"choose,omitempty"` // prompt=select_account
-	MaxAge        int64                   `json:"age,omitempty"`    // max_age, in seconds; 0: no matter
-	Subject       directory.ResourceID    `json:"sub,omitempty"`    // of id_token_hint: nobody else is meant
-	Received      directory.Time          `json:"iat"`              // when it first came
-	Seq           uint64                  `json:"seq"`              // of the ledger then: newer sessions were opened for it
-	Expires       directory.Time          `json:"exp"`              // when the application may have forgotten it
-	SwitchUser    bool                    `json:"switch,omitempty"` // the identity provider knows the browser as somebody else
-	resumed       bool                    // it comes back from a sign-in, or from a page
+	MaxAge        int64                   `json:"age,omitempty"`    // max_age in seconds; 0 means no limit
+	Subject       directory.ResourceID    `json:"sub,omitempty"`    // subject of id_token_hint; only this user satisfies the request
+	Received      directory.Time          `json:"iat"`              // when the request was first received
+	Seq           uint64                  `json:"seq"`              // ledger seq at that time; later sessions count as new
+	Expires       directory.Time          `json:"exp"`              // after this time, the application may have forgotten the request
+	SwitchUser    bool                    `json:"switch,omitempty"` // the browser is signed in at the IdP as a different user
+	resumed       bool                    // resumed after a sign-in or another page
 	expectedUser
 }
 
-// validateClientRedirect checks which application asks and whether it may receive the answer at that address. Until both are certain, errors
-// are shown to the person only.
+// validateClientRedirect checks that the application exists and that the redirect URI is registered for it. Until both
+// are confirmed, errors must be shown to the user rather than redirected.
 func validateClientRedirect(view *state.View, id directory.ApplicationID, redirect string) *authserver.Error {
 	application, ok := view.Application(id)
 	if !ok {
@@ -62,7 +63,8 @@ func validateClientRedirect(view *state.View, id directory.ApplicationID, redire
 	return nil
 }
 
-// parseRequest takes everything else out of the parameters; what is wrong with it is for the application.
+// parseRequest parses the remaining parameters of an authorization request. Its errors should be redirected to the
+// application.
 func (s *Service) parseRequest(view *state.View, values url.Values) (*request, *authserver.Error) {
 	q := &request{
 		Application: directory.ApplicationID(values.Get("client_id")), Redirect: values.Get("redirect_uri"),
@@ -115,7 +117,7 @@ func (q *request) validateParams(values url.Values) *authserver.Error {
 	return nil
 }
 
-// parseScopes keeps the scopes that mean something here; others are ignored (OpenID Connect Core §3.1.2.1).
+// parseScopes stores the supported scopes in q and ignores all others (OpenID Connect Core §3.1.2.1).
 func (q *request) parseScopes(text string) *authserver.Error {
 	requested := strings.Fields(text)
 	for _, scope := range allScopes {
@@ -129,7 +131,8 @@ func (q *request) parseScopes(text string) *authserver.Error {
 	return nil
 }
 
-// parsePrompt knows none, login and select_account. Nobody is asked for consent, because applications are the operator's own.
+// parsePrompt parses the prompt parameter. It accepts but ignores consent, because all applications belong to the
+// operator.
 func (q *request) parsePrompt(text string) *authserver.Error {
 	prompts := strings.Fields(text)
 	for _, prompt := range prompts {
@@ -163,19 +166,19 @@ func (q *request) parseMaxAge(values url.Values) *authserver.Error {
 	return nil
 }
 
-// requirements is what the sign-in for a request has to be.
+// requirements returns the request's requirements for the sign-in.
 func (q *request) requirements() AuthRequirements {
 	return AuthRequirements{Login: q.ForceLogin || q.SwitchUser, Select: q.SelectAccount, MaxAge: q.MaxAge}
 }
 
-// clockSkew is tolerated between an identity provider's clock, which stamped auth_time, and ours.
+// clockSkew is the allowed difference between our clock and that of the identity provider, which sets auth_time.
 const clockSkew = directory.Time(60_000_000)
 
-// isNewSession reports whether a session was opened since the request came.
+// isNewSession reports whether session was opened after the request was received.
 func (q *request) isNewSession(session *directory.Session) bool { return session.Seq > q.Seq }
 
-// isSatisfiedBy reports whether a session answers the request. Somebody who took out of the browser what the request demands gets a session
-// that does not.
+// isSatisfiedBy reports whether principal's session meets the request's requirements. A user who strips the
+// requirements from the sign-in in the browser ends up with a session that fails this check.
 func (q *request) isSatisfiedBy(principal Principal) bool {
 	isNew, slack := q.isNewSession(principal.Session), directory.Time(0)
 	if isNew {
@@ -193,8 +196,8 @@ func (q *request) isSatisfiedBy(principal Principal) bool {
 	return q.MaxAge == 0 || authed >= q.Received-directory.Time(q.MaxAge)*1_000_000-slack
 }
 
-// responseURL returns the address of an authorization response: what the application sent as its state is echoed, and the issuer says
-// who answers (RFC 9207 §2).
+// responseURL returns the URL of an authorization response. It echoes the application's state and identifies the issuer
+// (RFC 9207 §2).
 func (s *Service) responseURL(q *request, values url.Values) string {
 	if q.State != "" {
 		values.Set("state", q.State)
@@ -203,7 +206,7 @@ func (s *Service) responseURL(q *request, values url.Values) string {
 	return withQuery(q.Redirect, values)
 }
 
-// withQuery adds parameters to a registered address, which has no fragment.
+// withQuery appends query parameters to a registered URI, which never has a fragment.
 func withQuery(uri string, values url.Values) string {
 	switch {
 	case len(values) == 0:
@@ -216,7 +219,7 @@ func withQuery(uri string, values url.Values) string {
 	return uri + "?" + values.Encode()
 }
 
-// redirectError gives an error the address that tells the application.
+// redirectError sets e.Redirect to the URL that delivers the error to the application, and returns e.
 func (s *Service) redirectError(q *request, e *authserver.Error) *authserver.Error {
 	e.Redirect = s.responseURL(q, url.Values{"error": {string(e.Code)}, "error_description": {e.Detail}})
 	return e

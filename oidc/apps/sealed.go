@@ -9,14 +9,15 @@ import (
 	"domicile/internal/seal"
 )
 
-// sealed texts travel through browsers and applications, and only a node of this region and cluster can read or make them.
+// Sealed values pass through browsers and applications. Only nodes of this region and cluster can create or decrypt
+// them.
 
-// maxSealed bounds the texts that are opened, in bytes: what browsers keep of a cookie.
+// maxSealed is the maximum size of a sealed value in bytes. It matches browsers' size limit for a cookie.
 const maxSealed = 4 << 10
 
 var errSealed = errors.New("not sealed here")
 
-// sealer is Seal or SealDeterministic of a box.
+// sealer is the Seal or SealDeterministic method of a seal.Box.
 type sealer func(dst, plaintext, aad []byte) []byte
 
 func sealJSON(box *seal.Box, v any, aad string) (string, error) {
@@ -31,8 +32,8 @@ func sealJSONWith(encrypt sealer, v any, aad string) (string, error) {
 	return base64.RawURLEncoding.EncodeToString(encrypt(nil, plain, []byte(aad))), nil
 }
 
-// openJSON reads what sealJSON made with the same box and additional data. Several texts may open to the same value, so a
-// text is no name for what is in it.
+// openJSON decrypts a value that sealJSON produced with the same box and associated data. Different strings can decrypt
+// to the same value, so the string must not be used as an identifier.
 func openJSON(box *seal.Box, text, aad string, v any) error {
 	if len(text) > maxSealed {
 		return errSealed

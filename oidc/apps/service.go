@@ -17,22 +17,23 @@ import (
 )
 
 const (
-	// TokenLifetime is the life of ID tokens and access tokens: how long an application may be wrong about a session.
+	// TokenLifetime is the lifetime of ID tokens and access tokens. It limits how long an application can rely on a
+	// session that has ended.
 	TokenLifetime = 2 * time.Minute
-	// CodeLifetime is how long an authorization code may be exchanged; RFC 6749 §4.1.2 wants it short.
+	// CodeLifetime is how long an authorization code can be redeemed. RFC 6749 §4.1.2 requires it to be short.
 	CodeLifetime = time.Minute
-	// RequestLifetime is for how long an application is expected to remember an authorization request.
+	// RequestLifetime is how long an application is expected to remember an authorization request.
 	RequestLifetime = 15 * time.Minute
 )
 
-// Principal is the person behind a session. The records are shared and immutable.
+// Principal identifies the user of a session. The records it points to are shared and must not be modified.
 type Principal struct {
 	User         *directory.User
 	Organization *directory.Organization
 	Session      *directory.Session
 }
 
-// denialReason says why a session opens the console and no application; empty: it opens them.
+// denialReason returns why the session is restricted to the console, or "" if it can be used with applications.
 func (p *Principal) denialReason() string {
 	switch {
 	case p.Session.Kind == directory.SessionBreakGlass:
@@ -43,28 +44,29 @@ func (p *Principal) denialReason() string {
 	return ""
 }
 
-// Deps is what a Service needs; all of it but Registry is required.
+// Deps holds the dependencies of a Service. All fields except Registry are required.
 type Deps struct {
 	Proposer command.Proposer
 	Viewer   state.Viewer
 	Keyring  *seal.Keyring
-	Identity state.Identity   // region and cluster: bound into all that is sealed
-	Region   directory.Region // its URL makes the issuer; browsers come to the origin of its LoginURL
-	HTTP     *http.Client     // the guarded way out to applications (egress); redirects must be off
-	// Resolve finds the user of a session cookie. The error is a *directory.Error: KindUnauthenticated if the cookie is not
-	// valid, KindUnavailable if this node cannot know.
+	Identity state.Identity   // region and cluster that all encrypted values are bound to
+	Region   directory.Region // URL determines the issuer; browser endpoints use the origin of LoginURL
+	HTTP     *http.Client     // client from package egress for calling applications; must not follow redirects
+	// Resolve returns the principal for a session cookie. The error is a *directory.Error of KindUnauthenticated if the
+	// cookie is invalid, or of KindUnavailable if this node cannot tell.
 	Resolve  func(ctx context.Context, cookie string) (Principal, error)
-	Touch    func(*directory.Session) // notes that a session is not idle
-	NewID    func() string            // seal.NewID
+	Touch    func(*directory.Session) // records activity on a session
+	NewID    func() string            // normally seal.NewID
 	Now      func() time.Time
-	Registry prometheus.Registerer // nil: not measured
+	Registry prometheus.Registerer // if nil, metrics are not exported
 }
 
-// Service is the service for applications. It is safe for concurrent use.
+// Service implements the OpenID Connect provider and forward authentication for applications. It is safe for concurrent
+// use.
 type Service struct {
 	Deps
 	issuer    string
-	origin    string // as browsers reach us
+	origin    string // origin of the browser-facing endpoints
 	requests  *seal.Box
 	logouts   *seal.Box
 	codes     *seal.Box
@@ -74,7 +76,7 @@ type Service struct {
 	outcomes  *prometheus.CounterVec
 }
 
-// New makes a Service.
+// New returns a new Service.
 func New(deps Deps) *Service {
 	box := func(purpose string) *seal.Box {
 		return deps.Keyring.Box(purpose, deps.Identity.Region, deps.Identity.Cluster)
@@ -97,24 +99,26 @@ func New(deps Deps) *Service {
 
 func (s *Service) now() directory.Time { return directory.Time(s.Now().UnixMicro()) }
 
-// IsUpgrading reports whether nodes of v0.2 may still serve the region. They find an application's request in a cookie only.
+// IsUpgrading reports whether v0.2 nodes may still be serving the region. Those nodes look for a pending authorization
+// request only in a cookie.
 func (s *Service) IsUpgrading(ctx context.Context) bool {
 	view, err := s.Viewer.View(ctx, state.Local())
 	return err == nil && view.Level() < command.ThirdLevel
 }
 
-// fromNow returns the time d from now.
+// fromNow returns the current time plus d.
 func (s *Service) fromNow(d time.Duration) directory.Time {
 	return s.now() + directory.Time(d.Microseconds())
 }
 
-// countRequest counts a request by its outcome; it is deferred with the address of the error.
+// countRequest counts a request by outcome. It takes a pointer to the error so that it can be deferred.
 func (s *Service) countRequest(request string, err *error) {
 	s.outcomes.WithLabelValues(request, authserver.Outcome(*err)).Inc()
 }
 
-// findInView looks something up in this node's memory, and only if it is not there in a confirmed view: it may have been made on
-// another node a moment ago. Errors: KindUnavailable.
+// findInView calls match with the local view and, if that returns false, with a confirmed view, since the record may
+// have just been created on another node. It returns the last view and the result of match. It may fail with
+// KindUnavailable.
 func (s *Service) findInView(ctx context.Context, match func(*state.View) bool) (*state.View, bool, error) {
 	view, err := s.Viewer.View(ctx, state.Local())
 	if err != nil || match(view) {
@@ -124,8 +128,8 @@ func (s *Service) findInView(ctx context.Context, match func(*state.View) bool) 
 	return view, err == nil && match(view), err
 }
 
-// originOf cuts an absolute URL down to scheme and authority, in lower case and without the scheme's own port (RFC 6454 §4);
-// empty for what is no address of the web.
+// originOf returns the origin of an absolute URL, in lower case and without the default port (RFC 6454 §4). It returns
+// "" unless the URL is a valid HTTP or HTTPS URL.
 func originOf(rawURL string) string {
 	u, err := url.Parse(rawURL)
 	if err != nil || u.Host == "" || u.Hostname() == "" {

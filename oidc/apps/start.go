@@ -12,18 +12,18 @@ import (
 	"domicile/fsm/state"
 )
 
-// Link is an application as people go to it.
+// Link describes an application that users can be sent to.
 type Link struct {
 	Application directory.ApplicationID
 	Name        string
-	Description string // for people; may be empty
-	URL         string // where it begins
-	Registered  bool   // the URL is its initiate_login_uri: browsers are sent there by themselves
-	Default     bool   // people who signed in for nothing in particular go there
+	Description string // shown to users; may be empty
+	URL         string // the application's start URL
+	Registered  bool   // URL is the initiate_login_uri, so browsers can be redirected there automatically
+	Default     bool   // destination for users who sign in without a return URL
 }
 
-// Links lists the applications of the region by name, each with where it begins; those that a browser cannot go to are left
-// out. Errors: KindUnavailable.
+// Links returns the region's applications with their start URLs, sorted by name. It omits applications that a browser
+// cannot reach. It may fail with KindUnavailable.
 func (s *Service) Links(ctx context.Context) ([]Link, error) {
 	view, err := s.Viewer.View(ctx, state.Local())
 	if err != nil {
@@ -44,8 +44,9 @@ func (s *Service) Links(ctx context.Context) ([]Link, error) {
 	return links, nil
 }
 
-// applicationURL is where people begin at an application; empty: nowhere that a browser of theirs could go to. An application on
-// loopback runs on the machine of the person who uses it, as the region itself does in development.
+// applicationURL returns the URL at which users open an application, or "" if there is none that their browser could
+// reach. A loopback redirect URI refers to the user's own machine, so it is used only if the region itself runs on
+// loopback, as it does in development.
 func (s *Service) applicationURL(application *directory.Application) string {
 	if application.InitiateURI != "" {
 		return withQuery(application.InitiateURI, url.Values{"iss": {s.issuer}})
@@ -58,8 +59,8 @@ func (s *Service) applicationURL(application *directory.Application) string {
 	return ""
 }
 
-// InitiateLoginURL is the application's initiate_login_uri with the issuer of another region, and with nothing about the person. Empty: it
-// has none, or this node cannot know.
+// InitiateLoginURL returns the application's initiate_login_uri with the issuer of the given region and no user
+// information. It returns "" if the application has no such URI or this node cannot serve reads.
 func (s *Service) InitiateLoginURL(ctx context.Context, id directory.ApplicationID, region directory.Region) string {
 	view, err := s.Viewer.View(ctx, state.Local())
 	if err != nil {

@@ -20,30 +20,31 @@ const (
 	grantRefresh = "refresh_token"
 )
 
-// Tokens is what a code or a refresh token buys (OpenID Connect Core §3.1.3.3).
+// Tokens holds the content of a successful token response (OpenID Connect Core §3.1.3.3).
 type Tokens struct {
 	Access  seal.Secret
 	ID      seal.Secret
-	Expires int64       // seconds from now, of both
-	Refresh seal.Secret // empty: the application gets none
+	Expires int64       // remaining lifetime of the access and ID tokens, in seconds
+	Refresh seal.Secret // empty if the application does not use refresh tokens
 	Scopes  []string
 }
 
-// accessToken is an access token, sealed.
+// accessToken is the content of an encrypted access token.
 type accessToken struct {
-	Session     []byte                  `json:"s"` // hash of its cookie
+	Session     []byte                  `json:"s"` // hash of the session cookie
 	Application directory.ApplicationID `json:"a"`
 	Scopes      []string                `json:"p"`
 	Expires     directory.Time          `json:"exp"`
 }
 
-// openAccessToken opens an access token, and reports whether it is one of ours and has not expired. Its session may have ended.
+// openAccessToken decrypts an access token and reports whether it is valid and unexpired. It does not check the
+// session.
 func (s *Service) openAccessToken(token string) (t accessToken, ok bool) {
 	ok = openJSON(s.tokens, token, "", &t) == nil && s.now() < t.Expires
 	return t, ok
 }
 
-// Token answers a token request. Errors: *authserver.Error without Redirect, KindUnavailable.
+// Token handles a token request. The error is either of KindUnavailable or an *authserver.Error without Redirect.
 func (s *Service) Token(ctx context.Context, r authserver.Request) (tokens Tokens, err error) {
 	defer s.countRequest("token", &err)
 	if authErr := authserver.RejectDuplicates(r.Form); authErr != nil {
@@ -66,7 +67,7 @@ func (s *Service) Token(ctx context.Context, r authserver.Request) (tokens Token
 	return Tokens{}, authserver.NewError(authserver.CodeUnsupportedGrant, "grant_type must be %s or %s", grantCode, grantRefresh)
 }
 
-// redeemCode gives tokens for a code (RFC 6749 §4.1.3).
+// redeemCode handles the authorization_code grant (RFC 6749 §4.1.3).
 func (s *Service) redeemCode(ctx context.Context, view *state.View, a *directory.Application, r *authserver.Request) (Tokens, error) {
 	var c authCode
 	if err := openJSON(s.codes, r.Form.Get("code"), string(a.ID), &c); err != nil || s.now() >= c.Expires {
@@ -82,7 +83,7 @@ func (s *Service) redeemCode(ctx context.Context, view *state.View, a *directory
 	if !a.RefreshTokens {
 		c.Scopes = slices.DeleteFunc(c.Scopes, func(scope string) bool { return scope == scopeOffline })
 	}
-	// What can fail on our side comes before the code is used up.
+	// Create the tokens before consuming the code, so that an internal failure does not invalidate it.
 	tokens, err := s.mintTokens(view, o, principal, a, tokenParams{scopes: c.Scopes, nonce: c.Nonce, issued: s.now(), seal: s.tokens.Seal})
 	if err != nil {
 		return Tokens{}, err
@@ -101,8 +102,8 @@ func sessionEndedError() *authserver.Error {
 	return authserver.NewError(authserver.CodeInvalidGrant, "the session of this code has ended")
 }
 
-// verifyCodeBinding checks that the code comes from who got it: the same redirect URI (RFC 6749 §4.1.3) and the verifier of the challenge
-// (RFC 7636 §4.6).
+// verifyCodeBinding checks that a token request comes from the client that received the code. The redirect URI must be
+// the same (RFC 6749 §4.1.3), and the PKCE verifier must match the challenge (RFC 7636 §4.6).
 func verifyCodeBinding(r *authserver.Request, c *authCode) *authserver.Error {
 	redirect := sha256.Sum256([]byte(r.Form.Get("redirect_uri")))
 	if subtle.ConstantTimeCompare(redirect[:], c.Redirect) != 1 {
@@ -116,7 +117,8 @@ func verifyCodeBinding(r *authserver.Request, c *authCode) *authserver.Error {
 	return nil
 }
 
-// joinSession consumes the code, and makes sure that the application hears when the session ends. It returns the seq of that.
+// joinSession consumes the code and registers the application to be notified when the session ends. It returns the seq
+// of the command.
 func (s *Service) joinSession(ctx context.Context, a *directory.Application, session *directory.Session, c *authCode) (uint64, error) {
 	result, err := s.proposeAsApplication(ctx, a, session, &command.JoinSession{
 		Session: session.Hash, Application: a.ID, CodeExpiry: c.Expires,
@@ -131,21 +133,21 @@ func (s *Service) joinSession(ctx context.Context, a *directory.Application, ses
 	return result.Seq, err
 }
 
-// proposeAsApplication tells the ledger what an application does with a session.
+// proposeAsApplication proposes a session command with the application as the actor.
 func (s *Service) proposeAsApplication(ctx context.Context, a *directory.Application, session *directory.Session, p command.Payload) (command.Result, error) {
 	result, err := s.Proposer.Propose(ctx, command.Command{Organization: session.Organization, Actor: "application:" + string(a.ID), Payload: p})
 	return result, cmp.Or(err, result.Err())
 }
 
-// tokenParams are those of one answer of the token endpoint.
+// tokenParams holds the parameters for one token response.
 type tokenParams struct {
 	scopes []string
 	nonce  string
 	issued directory.Time
-	seal   sealer // of the access token
+	seal   sealer // encrypts the access token
 }
 
-// mintTokens makes the access token and the ID token.
+// mintTokens creates the access token and the ID token.
 func (s *Service) mintTokens(view *state.View, o *state.Organization, principal Principal, a *directory.Application, t tokenParams) (Tokens, error) {
 	expires := min(t.issued+directory.Time(TokenLifetime.Microseconds()), principal.Session.Expires)
 	text, err := sealJSONWith(t.seal, accessToken{Session: principal.Session.Hash[:], Application: a.ID, Scopes: t.scopes, Expires: expires}, "")
@@ -159,11 +161,12 @@ func (s *Service) mintTokens(view *state.View, o *state.Organization, principal 
 	if err != nil {
 		return Tokens{}, err
 	}
-	expiresIn := unixSeconds(expires - max(t.issued, s.now()) + 999_999) // a second that has begun counts
+	expiresIn := unixSeconds(expires - max(t.issued, s.now()) + 999_999) // round up to whole seconds
 	return Tokens{Access: seal.NewSecret(text), ID: seal.NewSecret(signed), Expires: expiresIn, Scopes: t.scopes}, nil
 }
 
-// sessionPrincipal finds the person behind the hash of a session cookie, if the session is open.
+// sessionPrincipal returns the principal and organization for a session cookie hash. It returns false if the session
+// has ended or cannot be used with applications.
 func (s *Service) sessionPrincipal(view *state.View, hash directory.Hash) (Principal, *state.Organization, bool) {
 	session, ok := view.Session(hash)
 	if !ok || session.Expired(s.now()) {

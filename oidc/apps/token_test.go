@@ -19,7 +19,8 @@ import (
 	"domicile/oidc/apps"
 )
 
-// A code buys both tokens; the ID token says who, of which organization, in which teams, by what session.
+// An authorization code is exchanged for an access token and an ID token. The ID token identifies the user,
+// organization, teams and session.
 func TestToken(t *testing.T) {
 	h := newHarness(t)
 	h.addGroup("g1", "Engineering", rosa)
@@ -63,7 +64,8 @@ func TestToken(t *testing.T) {
 	}
 }
 
-// What no scope asks for is not told; an address outside the organization's domains does not count as verified; the root user owns.
+// Claims are omitted unless a scope requests them. An email address outside the organization's domains is not verified.
+// The root user has the owner role.
 func TestToken_claims(t *testing.T) {
 	h := newHarness(t)
 	idToken := func(cookie, scope string) map[string]any {
@@ -105,7 +107,7 @@ func TestToken_claims(t *testing.T) {
 	}
 }
 
-// What the organization decides about telephone numbers is told of those whom it provisioned, and as it is now.
+// The claims contain the organization's current phone policy, but only for users that the organization provisioned.
 func TestToken_phonePolicy(t *testing.T) {
 	h := newHarness(t)
 	cookie := h.signIn(rosa, time.Time{})
@@ -132,7 +134,8 @@ func TestToken_phonePolicy(t *testing.T) {
 	}
 }
 
-// More teams than a token holds are cut, and the token says so; userinfo has more.
+// If a user has more teams than fit in an ID token, the list is truncated and the token reports that. The UserInfo
+// endpoint has a higher limit.
 func TestToken_manyTeams(t *testing.T) {
 	h := newHarness(t)
 	for i := range 60 {
@@ -152,7 +155,8 @@ func TestToken_manyTeams(t *testing.T) {
 	}
 }
 
-// A code buys once, however often and wherever it comes at the same time, and however it is spelt.
+// An authorization code can be redeemed only once, even with concurrent requests to several nodes or with a different
+// encoding of the code.
 func TestToken_replay(t *testing.T) {
 	h := newHarness(t)
 	code := h.mustAuthorize(h.signIn(rosa, time.Time{}))
@@ -164,7 +168,7 @@ func TestToken_replay(t *testing.T) {
 			_, err := nodes[i%len(nodes)].Token(t.Context(), codeGrantRequest(code))
 			if err == nil {
 				redeemed.Add(1)
-			} else if oauthErr, ok := err.(*authserver.Error); ok && oauthErr.Code == authserver.CodeInvalidGrant { //nolint:errorlint // not wrapped
+			} else if oauthErr, ok := err.(*authserver.Error); ok && oauthErr.Code == authserver.CodeInvalidGrant { // the error is not wrapped
 				rejected.Add(1)
 			}
 		})
@@ -179,7 +183,7 @@ func TestToken_replay(t *testing.T) {
 	}
 }
 
-// Who did not get the code cannot use it, and a failed try does not use it up.
+// Only the client that requested a code can redeem it, and a failed attempt does not consume the code.
 func TestToken_rejectsInvalidRequests(t *testing.T) {
 	h := newHarness(t)
 	cookie := h.signIn(rosa, time.Time{})
@@ -239,7 +243,7 @@ func TestToken_rejectsInvalidRequests(t *testing.T) {
 	}
 }
 
-// A public application has PKCE alone.
+// A public client has no secret and relies on PKCE alone.
 func TestToken_public(t *testing.T) {
 	h := newHarness(t)
 	params := []string{"client_id", string(spa), "redirect_uri", spaRedirectURI}
@@ -258,7 +262,7 @@ func withFormValues(r authserver.Request, pairs ...string) authserver.Request {
 	return r
 }
 
-// During a rotation both secrets are good, after it the new one alone.
+// Both client secrets are valid during a rotation. Afterward, only the new secret is valid.
 func TestToken_rotatedSecret(t *testing.T) {
 	h := newHarness(t)
 	cookie := h.signIn(rosa, time.Time{})
@@ -283,7 +287,7 @@ func TestToken_rotatedSecret(t *testing.T) {
 	try("new", true)
 }
 
-// A code is worth nothing once it is old, its session has ended, or its application is gone.
+// An authorization code is invalid once it has expired, its session has ended, or its application has been deleted.
 func TestToken_rejectsStaleCode(t *testing.T) {
 	for name, end := range map[string]func(h *harness, cookie string){
 		"expired":     func(h *harness, _ string) { h.Advance(apps.CodeLifetime) },
@@ -309,7 +313,7 @@ func TestToken_rejectsStaleCode(t *testing.T) {
 	wantOAuthError(t, err, authserver.CodeInvalidClient, false)
 }
 
-// Tokens end with the session.
+// Tokens expire no later than their session.
 func TestToken_sessionEndsSoon(t *testing.T) {
 	h := newHarness(t)
 	cookie := h.signIn(rosa, time.Time{})
@@ -319,7 +323,7 @@ func TestToken_sessionEndsSoon(t *testing.T) {
 	}
 }
 
-// A code survives what goes wrong on our side.
+// A server-side failure does not consume the authorization code.
 func TestToken_unavailable(t *testing.T) {
 	h := newHarness(t)
 	code := h.mustAuthorize(h.signIn(rosa, time.Time{}))
@@ -336,7 +340,7 @@ func TestToken_unavailable(t *testing.T) {
 	}
 }
 
-// An access token is judged by the live session at each use.
+// Each use of an access token checks that its session is still active.
 func TestUserinfo(t *testing.T) {
 	h := newHarness(t)
 	cookie := h.signIn(rosa, time.Time{})
@@ -364,7 +368,7 @@ func TestUserinfo(t *testing.T) {
 	wantOAuthError(t, err, authserver.CodeInvalidToken, false)
 }
 
-// An access token ends after two minutes, and with its application.
+// An access token becomes invalid after two minutes, or when its application is deleted.
 func TestUserinfo_rejectsExpiredToken(t *testing.T) {
 	h := newHarness(t)
 	access := h.obtainTokens(h.signIn(rosa, time.Time{})).Access.Reveal()
@@ -382,8 +386,8 @@ func TestUserinfo_rejectsExpiredToken(t *testing.T) {
 	wantOAuthError(t, err, authserver.CodeInvalidToken, false)
 }
 
-// A new key is published an hour before it signs, and the old one for a day after it signed last; so that no application that
-// keeps the key set for less than an hour meets a signature that it cannot check.
+// A new key is published an hour before it is first used, and the old key stays published for a day after it was last
+// used. An application that caches the key set for less than an hour can therefore verify every signature.
 func TestKeySet_rotation(t *testing.T) {
 	h := newHarness(t)
 	first := h.FSM.View().SigningKeys(directory.KeyIDToken)[0].ID

@@ -8,15 +8,17 @@ import (
 	"domicile/fsm/state"
 )
 
-// Userinfo returns the claims that an access token allows, as of now (OpenID Connect Core §5.3). Errors: *authserver.Error with
-// authserver.CodeInvalidToken, also when the session has ended meanwhile; KindUnavailable when this node cannot know.
+// Userinfo returns the user's current claims for the scopes of an access token (OpenID Connect Core §5.3). If the token
+// is invalid or its session has ended, the error is an *authserver.Error with authserver.CodeInvalidToken. If this node
+// cannot tell, the error is of KindUnavailable.
 func (s *Service) Userinfo(ctx context.Context, token string) (claims Claims, err error) {
 	defer s.countRequest("userinfo", &err)
 	t, ok := s.openAccessToken(token)
 	if !ok {
 		return Claims{}, authserver.NewError(authserver.CodeInvalidToken, "the access token is not accepted: it has expired or is not one of ours")
 	}
-	// The session was there when the token was made, so what this node does not see it may not see yet.
+	// The session existed when the token was issued, so a miss in the local view may only mean that this node is
+	// lagging.
 	var principal Principal
 	var o *state.Organization
 	var application *directory.Application

@@ -12,12 +12,13 @@ import (
 	"domicile/mail"
 )
 
-// The root user's address changes in two steps: the root user, who has just signed in, enters another address, and then the code that
-// is mailed there, in the same browser. So neither a stolen mailbox nor a mistyped address gets the account. The previous address gets
-// a mail with a link that undoes the change.
+// Changing the root user's email address takes two steps. The root user, who must have signed in recently, enters the
+// new address, and then enters the code that was sent to it in the same browser. Neither a compromised mailbox nor a
+// mistyped address can therefore take over the account. The previous address receives an email with a link that undoes
+// the change.
 
-// RequestAddressChange mails a code to the root user's new address. The error is a *Refusal, of ClassAddress if the address cannot be used, or
-// not now.
+// RequestAddressChange sends a confirmation code to the root user's new email address. Any error is a *Refusal, with
+// ClassAddress if the address cannot be used at this time.
 func (s *Service) RequestAddressChange(ctx context.Context, p Caller, input string) (Cookie, error) {
 	cookie, refusal := s.requestAddressChange(ctx, p, input)
 	return cookie, s.logRefusal(ctx, "ask for an address", refusal)
@@ -43,7 +44,8 @@ func (s *Service) requestAddressChange(ctx context.Context, p Caller, input stri
 	case !s.canSendEmail():
 		return Cookie{}, s.refuseEmail(ctx)
 	}
-	// Counted for the organization as well, whatever the address, so that it cannot be used to send mass e-mails.
+	// The limit applies to the organization, regardless of the address, so that this form cannot be used to send bulk
+	// email.
 	allowed, refusal := s.allowEmail(ctx, "", "address", string(root.account.organization.ID))
 	if refusal != nil {
 		return Cookie{}, refusal
@@ -64,7 +66,7 @@ func (s *Service) requestAddressChange(ctx context.Context, p Caller, input stri
 	return cookie, nil
 }
 
-// freshRootAccount finds the root user of p's session, if the sign-in is recent enough to change something.
+// freshRootAccount returns the account of p if p is the root user and signed in recently enough to make changes.
 func (s *Service) freshRootAccount(ctx context.Context, p Caller) (credentialOwner, *Refusal) {
 	owner, refusal := s.freshCallerAccount(ctx, p)
 	if refusal == nil && owner.account.kind != directory.AccountRoot {
@@ -73,14 +75,14 @@ func (s *Service) freshRootAccount(ctx context.Context, p Caller) (credentialOwn
 	return owner, refusal
 }
 
-// AddressChange is what a confirmed address changed.
+// AddressChange is the result of a confirmed change of the root user's email address.
 type AddressChange struct {
-	Email       string // the root user's from now on
+	Email       string // the root user's new address
 	ClearCookie string // name of a cookie to delete
 }
 
-// ConfirmAddressChange takes the code that RequestAddressChange mailed and gives the root user the address. All sessions of the root user end. The
-// error is a *Refusal.
+// ConfirmAddressChange verifies the code that RequestAddressChange sent and assigns the new address to the root user.
+// It ends all of the root user's sessions. Any error is a *Refusal.
 func (s *Service) ConfirmAddressChange(ctx context.Context, p Caller, browser Browser, input string) (AddressChange, error) {
 	change, refusal := s.confirmAddressChange(ctx, p, &browser, input)
 	return change, s.logRefusal(ctx, "confirm an address", refusal)
@@ -120,7 +122,8 @@ func (s *Service) confirmAddressChange(ctx context.Context, p Caller, browser *B
 	return AddressChange{Email: c.Email, ClearCookie: s.cookieName(purposeAddress)}, nil
 }
 
-// addressChangeReason is ledgerReason for a change of the root user's address: the state may have changed since it was requested.
+// addressChangeReason is like ledgerReason, but for a change of the root user's address. The state may have changed
+// since the code was requested.
 func addressChangeReason(err error) Reason {
 	switch directory.KindOf(err) {
 	case directory.KindConflict:
@@ -136,21 +139,22 @@ func addressChangeReason(err error) Reason {
 
 const (
 	undoLinkFormat = 1
-	undoLinkLabel  = "link that takes an address back" // what they are sealed under
-	// UndoAddressPath is the path of the links that undo a change of address; the token follows.
+	undoLinkLabel  = "link that takes an address back" // associated data for sealing undo links
+	// UndoAddressPath is the path prefix of links that undo an address change. The token is appended to it.
 	UndoAddressPath = "/account/address/"
 )
 
-// undoLink identifies a change of the root user's address, sealed. The ledger knows until when it can be undone, and whether it
-// was.
+// undoLink is the sealed content of a link that undoes a change of the root user's address. It only identifies the
+// change. The ledger tracks whether the change can still be undone.
 type undoLink struct {
 	Format       int                      `json:"v"`
 	Organization directory.OrganizationID `json:"org"`
 	Seq          uint64                   `json:"seq"`
 }
 
-// SendAddressChangeNotice tells the root user's previous address about the change with this seq, and how to undo it. The error is a *directory.Error:
-// KindNotFound (it can no longer be undone), KindUnavailable.
+// SendAddressChangeNotice emails the root user's previous address about the change with the given seq, with a link to
+// undo it. It returns a *directory.Error with KindNotFound if the change can no longer be undone, or with
+// KindUnavailable after a temporary failure.
 func (s *Service) SendAddressChangeNotice(ctx context.Context, org directory.OrganizationID, seq uint64) error {
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
@@ -171,7 +175,8 @@ func (s *Service) SendAddressChangeNotice(ctx context.Context, org directory.Org
 	return s.sendRetryable(ctx, s.addressChangedEmail(o.Record(), move, s.origin+UndoAddressPath+token))
 }
 
-// sendRetryable is send for letters that are retried later, whatever the mail server's error.
+// sendRetryable is like send, but reports every error from the mail server as KindUnavailable so that the caller
+// retries later.
 func (s *Service) sendRetryable(ctx context.Context, msg mail.Message) error {
 	err := s.send(ctx, msg)
 	if err != nil && directory.KindOf(err) != directory.KindUnavailable {
@@ -189,21 +194,21 @@ func (s *Service) findAddressChange(org *directory.Organization, seq uint64) (di
 	return directory.RootEmailChange{}, false
 }
 
-// UndoableChange is a change of the root user's address that can be undone.
+// UndoableChange describes a change of the root user's address that can be undone.
 type UndoableChange struct {
-	Organization string // its name
+	Organization string // organization name
 	Previous     string // the address that would be restored
 	Current      string
 }
 
-// PreviewAddressUndo opens the page of a link that undoes a change, and changes nothing. The error is a *Refusal.
+// PreviewAddressUndo returns the change that an undo link refers to, without undoing it. Any error is a *Refusal.
 func (s *Service) PreviewAddressUndo(ctx context.Context, token string) (UndoableChange, error) {
 	_, change, refusal := s.openUndoLink(ctx, token)
 	return change, s.logRefusal(ctx, "take an address back", refusal)
 }
 
-// UndoAddressChange restores the root user's previous address, deletes all of the root user's credentials, and ends its sessions. The error is a
-// *Refusal.
+// UndoAddressChange restores the root user's previous address, deletes all of the root user's credentials, and ends the
+// root user's sessions. Any error is a *Refusal.
 func (s *Service) UndoAddressChange(ctx context.Context, token string) (UndoableChange, error) {
 	change, refusal := s.undoAddressChange(ctx, token)
 	return change, s.logRefusal(ctx, "take an address back", refusal)

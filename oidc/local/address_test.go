@@ -25,7 +25,7 @@ func (h *harness) signIn(key *localtest.Authenticator) Caller {
 	return h.caller(step.SignedIn)
 }
 
-// signInAsRoot signs in as the root user.
+// signInAsRoot enrolls a new passkey for the root user and signs in with it.
 func (h *harness) signInAsRoot() (Caller, *localtest.Authenticator) {
 	h.Helper()
 	key := newAuthenticator()
@@ -33,7 +33,7 @@ func (h *harness) signInAsRoot() (Caller, *localtest.Authenticator) {
 	return h.signIn(key), key
 }
 
-// addressChangeSeqs returns the seqs of the changes that may be taken back.
+// addressChangeSeqs returns the seqs of the address changes that can be undone.
 func (h *harness) addressChangeSeqs() []uint64 {
 	o, _ := h.FSM.View().Organization(acme)
 	var seqs []uint64
@@ -43,7 +43,7 @@ func (h *harness) addressChangeSeqs() []uint64 {
 	return seqs
 }
 
-// changeRootAddress gives the root user another address.
+// changeRootAddress requests and confirms a new address for the root user.
 func (h *harness) changeRootAddress(root Caller, to string) {
 	h.Helper()
 	cookie, err := h.RequestAddressChange(h.Context(), root, to)
@@ -133,7 +133,7 @@ func TestAddressChange_bounded(t *testing.T) {
 	root, _ := h.signInAsRoot()
 	var cookie Cookie
 	var err error
-	for i := range maxEmailsPerNetwork { // whatever the address
+	for i := range maxEmailsPerNetwork { // the limit applies across addresses
 		if cookie, err = h.RequestAddressChange(t.Context(), root, string(rune('a'+i))+"@elsewhere.example"); err != nil {
 			t.Fatal(err)
 		}
@@ -156,7 +156,7 @@ func TestAddressChange_bounded(t *testing.T) {
 	h.wantRefusal(err, ReasonChallengeExpired)
 }
 
-// Of two clicks at a time one counts.
+// Only one of several concurrent confirmations succeeds.
 func TestAddressChange_concurrentConfirmations(t *testing.T) {
 	h := newHarness(t)
 	root, _ := h.signInAsRoot()
@@ -180,7 +180,7 @@ func TestAddressChange_concurrentConfirmations(t *testing.T) {
 	}
 }
 
-// The address before is told, and may take the change back: once, within a week, in its own region.
+// The previous address is notified and can undo the change once, within a week, and only in the same region.
 func TestUndoAddressChange(t *testing.T) {
 	h := newHarness(t)
 	root, key := h.signInAsRoot()
@@ -199,7 +199,7 @@ func TestUndoAddressChange(t *testing.T) {
 		token, _, _ = strings.Cut(token, "\n")
 		return token
 	}
-	token, second := link(), link() // a mail may be sent twice
+	token, second := link(), link() // an email may be sent twice
 	for name, bad := range map[string]string{
 		"none": "", "cut": token[:20], "too long": strings.Repeat("x", 1<<20), "a set-up link": h.enrollmentToken(sharedAddress),
 	} {
@@ -214,7 +214,7 @@ func TestUndoAddressChange(t *testing.T) {
 	if change, err := h.PreviewAddressUndo(t.Context(), token); err != nil || change.Previous != rootAddress || change.Current != sharedAddress {
 		t.Errorf("%+v, %v", change, err)
 	}
-	h.signIn(key) // looking changed nothing
+	h.signIn(key) // the preview changed nothing
 	if _, err := h.UndoAddressChange(t.Context(), second); err != nil {
 		t.Fatal(err)
 	}

@@ -9,66 +9,68 @@ import (
 	"domicile/internal/seal"
 )
 
-// purpose is what a challenge is for. It names the cookie, and the sealed value is bound to that name, so a challenge cannot be used
-// for another purpose.
+// purpose identifies the flow that a challenge belongs to. It is also the name of the cookie. The sealed value is bound
+// to that name, so a challenge cannot be used in another flow.
 type purpose string
 
 const (
 	purposeAssert   purpose = "domicile_passkey" // sign in with a passkey
-	purposeCode     purpose = "domicile_code"    // type the code that was mailed
-	purposeRegister purpose = "domicile_enrol"   // add a passkey
+	purposeCode     purpose = "domicile_code"    // enter an emailed sign-in code
+	purposeRegister purpose = "domicile_enrol"   // register a passkey
 
-	purposeAddress purpose = "domicile_address" // type the code that was mailed to another address of the root user
+	purposeAddress purpose = "domicile_address" // enter the code that was sent to the root user's new address
 )
 
 const (
 	challengeFormat   = 1
 	challengeLifetime = 10 * time.Minute
-	// clockSkewMargin keeps a used challenge beyond its own expiry, so that clocks that differ cannot revive it.
+	// clockSkewMargin is how long the ledger remembers a used challenge after it expires, so that clock skew between
+	// nodes does not allow a replay.
 	clockSkewMargin = 5 * time.Minute
 
-	maxCookieBytes = 4 << 10 // what browsers keep
-	// challengeBlockSize is the size that challenges are padded to, so that their length does not reveal their content.
+	maxCookieBytes = 4 << 10 // the largest cookie that browsers store
+	// Challenges are padded to a multiple of challengeBlockSize bytes so that their length does not reveal their
+	// content.
 	challengeBlockSize = 1 << 10
 )
 
-// challenge is a sign-in, or the registration of a passkey, in progress. It is stored only in a sealed cookie of the browser that
-// started it: any node can finish it, and no other browser can.
+// challenge holds the state of a sign-in or passkey registration in progress. It is stored only in a sealed cookie in
+// the browser that started the flow, so any node can complete the flow but no other browser can.
 type challenge struct {
 	Format  int    `json:"v"`
 	ID      string `json:"id"` // the same for all steps of a sign-in; the ledger accepts it once
 	Expires int64  `json:"exp"`
-	// Decoy marks a challenge that no code solves: its address or first step was wrong. It looks like a real one, but no code was
-	// mailed.
+	// Decoy marks a challenge that accepts no code, for example because the address is unknown or the first step
+	// failed. It looks like a real challenge, but no code was sent.
 	Decoy             bool   `json:"void"`
-	WebAuthnChallenge string `json:"signed"` // what the passkey has to sign
-	UserHandle        string `json:"handle"` // of the credentials that a new passkey is for
+	WebAuthnChallenge string `json:"signed"` // the value that the authenticator must sign
+	UserHandle        string `json:"handle"` // WebAuthn user handle for a new passkey
 
 	Organization directory.OrganizationID `json:"org"`
 	Email        string                   `json:"mail"`
-	Code         string                   `json:"code"` // that was mailed
+	Code         string                   `json:"code"` // the emailed code
 	FirstFactor  firstFactor              `json:"first"`
 }
 
-// firstFactor is the first step of a sign-in with two.
+// firstFactor records the completed first step of a two-step sign-in.
 type firstFactor struct {
 	Recovery  []byte `json:"rec,omitempty"` // hash of the recovery code
-	Passkey   []byte `json:"key,omitempty"` // hash of the passkey's id
+	Passkey   []byte `json:"key,omitempty"` // hash of the passkey's credential ID
 	SignCount uint32 `json:"count"`
 }
 
-// isSet reports whether there was a first step.
+// isSet reports whether a first step was recorded.
 func (f *firstFactor) isSet() bool { return len(f.Recovery) > 0 || len(f.Passkey) > 0 }
 
-// Cookie is what to give to the browser: Secure, HttpOnly, SameSite=Lax, Path=/.
+// Cookie is a cookie to set in the browser. The caller must set it with Secure, HttpOnly, SameSite=Lax and Path=/.
 type Cookie struct {
 	Name   string
 	Value  string
 	MaxAge time.Duration
 }
 
-// cookieName returns the full name of a challenge's cookie. Browsers accept the prefix only with Secure, Path=/ and no Domain,
-// so that no sibling host can plant one.
+// cookieName returns the full name of a challenge cookie. Browsers accept the __Host- prefix only with Secure, Path=/
+// and no Domain, which prevents a sibling host from setting the cookie.
 func (s *Service) cookieName(p purpose) string {
 	if s.deps.Dev {
 		return string(p)
@@ -76,12 +78,11 @@ func (s *Service) cookieName(p purpose) string {
 	return "__Host-" + string(p)
 }
 
-// newChallenge begins a challenge.
 func (s *Service) newChallenge() challenge {
 	return challenge{Format: challengeFormat, ID: seal.NewID(), Expires: s.deps.Now().Add(challengeLifetime).Unix()}
 }
 
-// sealChallenge seals a challenge for the browser.
+// sealChallenge pads and encrypts c and returns it as a cookie.
 func (s *Service) sealChallenge(p purpose, c *challenge) (Cookie, *Refusal) {
 	plain, err := json.Marshal(c)
 	if err != nil {
@@ -95,7 +96,7 @@ func (s *Service) sealChallenge(p purpose, c *challenge) (Cookie, *Refusal) {
 	return Cookie{Name: name, Value: sealed, MaxAge: challengeLifetime}, nil
 }
 
-// openChallenge opens the challenge that this browser began.
+// openChallenge decrypts the challenge in the browser's cookie and checks that it has not expired.
 func (s *Service) openChallenge(p purpose, browser *Browser) (*challenge, *Refusal) {
 	name := s.cookieName(p)
 	value, ok := browser.cookie(name)
@@ -112,10 +113,10 @@ func (s *Service) openChallenge(p purpose, browser *Browser) (*challenge, *Refus
 	return &c, nil
 }
 
-// hash is what the ledger remembers of a used challenge.
+// hash returns the value that the ledger stores to mark the challenge as used.
 func (c *challenge) hash() directory.Hash { return seal.HashToken("local challenge " + c.ID) }
 
-// retainUntil returns until when the ledger remembers the challenge.
+// retainUntil returns the time until which the ledger must remember that the challenge was used.
 func (c *challenge) retainUntil() directory.Time {
 	return directory.Time(time.Unix(c.Expires, 0).Add(clockSkewMargin).UnixMicro())
 }

@@ -11,15 +11,15 @@ import (
 	"domicile/internal/seal"
 )
 
-// RecoveryRequest is a recovery code and the address it belongs to, as entered.
+// RecoveryRequest holds a recovery code and an email address as the user entered them.
 type RecoveryRequest struct {
 	Email   string
 	Code    string
 	Browser Browser
 }
 
-// CheckRecovery checks a recovery code as the first step and, if it is right, mails a code for the second. A wrong one gets the same
-// response, with a void challenge. The error is a *Refusal.
+// CheckRecovery verifies a recovery code as the first step of a sign-in. If the code is correct, it emails a code for
+// the second step. An incorrect code gets the same response, but with a decoy challenge. Any error is a *Refusal.
 func (s *Service) CheckRecovery(ctx context.Context, req RecoveryRequest) (Cookie, error) {
 	cookie, refusal := s.checkRecovery(ctx, req)
 	return cookie, s.recordStep(ctx, "recovery", outcomeNext, refusal)
@@ -40,14 +40,14 @@ func (s *Service) checkRecovery(ctx context.Context, req RecoveryRequest) (Cooki
 	if acct, ok := accountByRecoveryCode(view, hash, email); ok {
 		return s.issueCode(ctx, &c, &acct, &req.Browser, "")
 	}
-	// Only the address is known: its domain determines the organization, as for unknown people.
+	// The code identifies no account, so find the organization for the sign-in log by the email domain.
 	if o, ok := findOrganization(view, "", email); ok {
 		s.recordFailure(ctx, o.Record().ID, email, &Refusal{Reason: ReasonRecoveryWrong}, &req.Browser)
 	}
 	return s.issueDecoy(ctx, &c, "", email)
 }
 
-// accountByRecoveryCode finds the account that has this unused recovery code.
+// accountByRecoveryCode returns the account that has the given email address and unused recovery code.
 func accountByRecoveryCode(view *state.View, hash directory.Hash, email string) (account, bool) {
 	credentials, ok := view.CredentialsByRecovery(hash)
 	if !ok || credentials.Email != email {
@@ -61,15 +61,16 @@ func accountByRecoveryCode(view *state.View, hash directory.Hash, email string) 
 	return acct, ok && acct.usesRecoveryCodes()
 }
 
-// EmailCodeRequest asks for a code by e-mail, for an invited person.
+// EmailCodeRequest is an invited user's request for a sign-in code by email.
 type EmailCodeRequest struct {
 	Email        string
-	Organization string // slug; empty: one that invited the address
-	Network      string // the network that it came from; empty: this machine
+	Organization string // slug; if empty, an organization that invited the address is chosen
+	Network      string // the client's network, for rate limiting; empty for the local machine
 	Browser      Browser
 }
 
-// RequestEmailCode mails a code to an invited person. Everybody else gets the same response, with a void challenge. The error is a *Refusal.
+// RequestEmailCode emails a sign-in code to an invited user. Any other address gets the same response, but with a decoy
+// challenge. Any error is a *Refusal.
 func (s *Service) RequestEmailCode(ctx context.Context, req EmailCodeRequest) (Cookie, error) {
 	cookie, refusal := s.requestEmailCode(ctx, req)
 	return cookie, s.recordStep(ctx, "mail", outcomeNext, refusal)
@@ -101,10 +102,17 @@ func (s *Service) requestEmailCode(ctx context.Context, req EmailCodeRequest) (C
 	return s.issueCode(ctx, &c, &acct, &req.Browser, req.Network)
 }
 
-// findInvitingOrganization finds the organization in which an address can sign in with a mailed code. Any organization can invite any address, so a
-// new invitation must not divert people from the organization that they use. If there are several, it prefers the one that has the
-// address's domain, then one that would open a session, then one where the person has signed in, then one without an open invitation,
-// then the newest. The email names the organization. It always searches all organizations, so that the response time reveals nothing.
+// findInvitingOrganization returns the organization in which the address can sign in with an emailed code. Any
+// organization can invite any address, so a new invitation must not divert users from the organization that they
+// already use. If several organizations qualify, the order of preference is:
+//   - the organization that owns the email domain
+//   - one that would allow the sign-in
+//   - one where the user has signed in before
+//   - one without a pending invitation
+//   - the one that added the user most recently
+//
+// The email names the chosen organization. The search always visits every organization so that the response time
+// reveals nothing.
 func findInvitingOrganization(view *state.View, email string, now directory.Time) (found *state.Organization, ok bool) {
 	domain := directory.EmailDomain(email)
 	bestRank, newest := 0, directory.Time(0)
@@ -123,7 +131,7 @@ func findInvitingOrganization(view *state.View, email string, now directory.Time
 			rank = 1
 		case o.SignedInSinceChange(user):
 			rank = 4
-		case acct.invitation == nil: // An import, a conversion or a change of address leads here without the person's consent.
+		case acct.invitation == nil: // An import, a conversion or an address change can create such a user without their consent.
 			rank = 3
 		default:
 			rank = 2
@@ -142,12 +150,13 @@ func findOrganization(view *state.View, slug, email string) (*state.Organization
 	return view.OrganizationByDomain(directory.EmailDomain(email))
 }
 
-// issueCode continues a challenge that requires a code, and sends the code unless the limit on e-mails is reached.
+// issueCode adds a one-time code to the challenge and emails it. If the address has reached its email limit, issueCode
+// sends nothing and turns the challenge into a decoy.
 func (s *Service) issueCode(ctx context.Context, c *challenge, acct *account, browser *Browser, network string) (Cookie, *Refusal) {
 	if !s.canSendEmail() {
 		return Cookie{}, s.refuseEmail(ctx)
 	}
-	stage := "" // anybody may ask
+	stage := "" // requests that anyone can make are counted separately
 	if c.FirstFactor.isSet() {
 		stage = "first step"
 	}
@@ -156,7 +165,7 @@ func (s *Service) issueCode(ctx context.Context, c *challenge, acct *account, br
 		return Cookie{}, refusal
 	}
 	c.Organization, c.Email, c.Code, c.Decoy = acct.organization.ID, acct.email, newEmailCode(), !allowed
-	c.Expires = s.deps.Now().Add(challengeLifetime).Unix() // the page before may have been open for long
+	c.Expires = s.deps.Now().Add(challengeLifetime).Unix() // the previous page may have been open for a long time
 	cookie, refusal := s.sealChallenge(purposeCode, c)
 	switch {
 	case refusal != nil:
@@ -172,7 +181,7 @@ func (s *Service) issueCode(ctx context.Context, c *challenge, acct *account, br
 	return cookie, nil
 }
 
-// issueDecoy does for an unknown address what issueCode does, without the mail.
+// issueDecoy mimics issueCode for an unknown address, but sends no email.
 func (s *Service) issueDecoy(ctx context.Context, c *challenge, org directory.OrganizationID, email string) (Cookie, *Refusal) {
 	if !s.canSendEmail() {
 		return Cookie{}, s.refuseEmail(ctx)
@@ -181,13 +190,13 @@ func (s *Service) issueDecoy(ctx context.Context, c *challenge, org directory.Or
 		return Cookie{}, refusal
 	}
 	if org == "" {
-		org = directory.OrganizationID(seal.NewID()) // as long as a real one
+		org = directory.OrganizationID(seal.NewID()) // same length as a real organization ID
 	}
 	c.Decoy, c.Organization, c.Email, c.Code = true, org, email, newEmailCode()
 	return s.sealChallenge(purposeCode, c)
 }
 
-// CheckCode takes the code that was mailed and opens the session. The error is a *Refusal.
+// CheckCode verifies an emailed code and opens the session. Any error is a *Refusal.
 func (s *Service) CheckCode(ctx context.Context, browser Browser, input string) (SignedIn, error) {
 	result, refusal := s.checkCode(ctx, &browser, input)
 	if err := s.recordStep(ctx, "code", outcomeOK, refusal); err != nil {
@@ -209,7 +218,7 @@ func (s *Service) checkCode(ctx context.Context, browser *Browser, input string)
 	return result, refusal
 }
 
-// redeemCode checks the code that was entered for a challenge.
+// redeemCode checks the entered code against the challenge and opens the session if it matches.
 func (s *Service) redeemCode(ctx context.Context, c *challenge, browser *Browser, input string) (*SignedIn, *Refusal) {
 	code := normalizeEmailCode(input)
 	if code == "" {
@@ -233,8 +242,8 @@ func (s *Service) redeemCode(ctx context.Context, c *challenge, browser *Browser
 	return s.openSessionWithCode(ctx, view, c, browser)
 }
 
-// openSessionWithCode opens the session of a challenge whose code was right. The kind of account may have changed since the challenge began;
-// its current kind decides which steps are required.
+// openSessionWithCode opens the session after the challenge's code has been verified. The kind of account may have
+// changed since the challenge was created, so the current kind determines which steps are required.
 func (s *Service) openSessionWithCode(ctx context.Context, view *state.View, c *challenge, browser *Browser) (*SignedIn, *Refusal) {
 	o, ok := view.Organization(c.Organization)
 	if !ok {
@@ -254,12 +263,13 @@ func (s *Service) openSessionWithCode(ctx context.Context, view *state.View, c *
 		}
 		proof.signCount, proof.methods = c.FirstFactor.SignCount, methodsPasskeyAndCode
 	case acct.kind != directory.AccountInvited:
-		return nil, refuse(ReasonNotAllowed, nil) // a code by mail alone is not enough
+		return nil, refuse(ReasonNotAllowed, nil) // an emailed code alone is not enough
 	}
 	return s.openSession(ctx, &acct, c, browser, proof)
 }
 
-// firstFactorPasskey finds the passkey of a challenge's first step, as long as it is there.
+// firstFactorPasskey returns the ID of the passkey that was used in the challenge's first step, if that passkey still
+// exists.
 func firstFactorPasskey(o *state.Organization, c *challenge) (id string, ok bool) {
 	credentials, ok := o.Credentials(c.Email)
 	if !ok {

@@ -29,7 +29,7 @@ func TestRecovery_root(t *testing.T) {
 	if session := h.session(&result); session.Kind != directory.SessionLocal || !slices.Equal(session.Methods, methodsRecovery) {
 		t.Errorf("session %+v", session)
 	}
-	// The code is used up: the same form gets the same answer, and no mail.
+	// The recovery code has been consumed. Submitting it again gets the same response, but no email is sent.
 	if cookie, err = h.CheckRecovery(t.Context(), RecoveryRequest{Email: rootAddress, Code: input}); err != nil {
 		t.Fatal(err)
 	}
@@ -63,7 +63,7 @@ func TestRecovery_breakGlass(t *testing.T) {
 	}
 }
 
-// Two browsers with one recovery code: the first to finish has it.
+// If two browsers use the same recovery code, only the first to finish is signed in.
 func TestRecovery_race(t *testing.T) {
 	h := newHarness(t)
 	codes := h.enroll(rootAddress, newAuthenticator()).Recovery
@@ -86,7 +86,7 @@ func TestRecovery_race(t *testing.T) {
 	h.wantRefusal(err, ReasonNotAllowed)
 }
 
-// Whatever is wrong with a first step, its answer looks like that of a right one, and no mail is sent.
+// A failed first step gets the same response as a successful one, regardless of the cause, and no email is sent.
 func TestFirstStep_failureLooksLikeSuccess(t *testing.T) {
 	h := newHarness(t)
 	codes := h.enroll(rootAddress, newAuthenticator()).Recovery
@@ -134,7 +134,7 @@ func TestFirstStep_failureLooksLikeSuccess(t *testing.T) {
 		if emails := h.takeEmails(); len(emails) != 0 {
 			t.Errorf("%s: letters %v", name, emails)
 		}
-		// Even who guesses the code that was not mailed is not signed in.
+		// A decoy challenge rejects even its own code.
 		c, refusal := h.openChallenge(purposeCode, new(newBrowser(cookie)))
 		if refusal != nil || !c.Decoy {
 			t.Fatalf("%s: challenge %+v, %v", name, c, refusal)
@@ -160,7 +160,8 @@ func TestEmailCode_signsInInvitedUser(t *testing.T) {
 			t.Errorf("session %+v", session)
 		}
 	}
-	// Where single sign-on is required, staff get no code; a code that was mailed before buys nothing.
+	// Once single sign-on is required, users in the organization's domains get no code, and codes that were sent
+	// earlier are rejected.
 	before, err := h.RequestEmailCode(t.Context(), EmailCodeRequest{Email: staffAddress})
 	if err != nil {
 		t.Fatal(err)
@@ -178,7 +179,8 @@ func TestEmailCode_signsInInvitedUser(t *testing.T) {
 	h.wantRefusal(err, ReasonNotAllowed)
 }
 
-// An address of no organization's domain is known where it was invited last.
+// An address outside every organization's domains signs in to the organization that invited it most recently, unless
+// the request names one.
 func TestEmailCode_prefersLatestInvitation(t *testing.T) {
 	h := newHarness(t)
 	h.Advance(time.Minute)
@@ -195,7 +197,8 @@ func TestEmailCode_prefersLatestInvitation(t *testing.T) {
 	}
 }
 
-// signInByEmail requests a code with an address alone, and returns the organization of the session.
+// signInByEmail signs in with an emailed code without naming an organization, and returns the organization of the
+// session.
 func (h *harness) signInByEmail(email string) directory.OrganizationID {
 	h.Helper()
 	cookie, err := h.RequestEmailCode(h.Context(), EmailCodeRequest{Email: email})
@@ -220,7 +223,7 @@ func TestEmailCode_addressInAnotherOrganizationsDomain(t *testing.T) {
 	if got := h.signInByEmail(staffAddress); got != acme {
 		t.Errorf("a later invitation diverted acme's own person to %s", got)
 	}
-	// The invitation elsewhere opens no session where single sign-on is required.
+	// Once acme requires single sign-on, an emailed code can only open a session in the other organization.
 	h.addConnection()
 	h.updateAcme(func(f *command.OrganizationFields) { f.SignIn.RequireSSO = true })
 	if got := h.signInByEmail(staffAddress); got != globex {
@@ -246,7 +249,8 @@ func TestEmailCode_newInvitationDoesNotDivertUser(t *testing.T) {
 	}
 }
 
-// An organization can get a user without an open invitation for any address.
+// An organization can create a user for any address without a pending invitation. That must not divert the address's
+// sign-ins either.
 func TestEmailCode_accountWithoutConsentDoesNotDivertUser(t *testing.T) {
 	fields := command.UserFields{Active: true, UserName: guestAddress, UserNameKey: guestAddress, Emails: []string{guestAddress}, Attributes: "{}"}
 	for name, claim := range map[string]func(*harness){
@@ -271,7 +275,7 @@ func TestEmailCode_accountWithoutConsentDoesNotDivertUser(t *testing.T) {
 	}
 }
 
-// Somebody who became the root user meanwhile cannot do with the mailed code alone.
+// If an address becomes the root user's after a code was sent to it, the code alone is no longer enough to sign in.
 func TestEmailCode_rejectedAfterPromotionToRoot(t *testing.T) {
 	h := newHarness(t)
 	cookie, err := h.RequestEmailCode(t.Context(), EmailCodeRequest{Email: guestAddress, Organization: "acme"})
@@ -284,7 +288,8 @@ func TestEmailCode_rejectedAfterPromotionToRoot(t *testing.T) {
 	h.wantRefusal(err, ReasonNotAllowed)
 }
 
-// Guessing ends after five tries of one code. An attacker sees the same response before and after that, and for a void challenge.
+// A challenge allows five attempts. An attacker sees the same response before and after reaching the limit, and also
+// for a decoy challenge.
 func TestCode_bruteForce(t *testing.T) {
 	h := newHarness(t)
 	for email, want := range map[string]Reason{staffAddress: ReasonTooManyAttempts, "outsider@acme.example": ReasonCodeWrong} {
@@ -297,7 +302,7 @@ func TestCode_bruteForce(t *testing.T) {
 			_, err := h.CheckCode(t.Context(), newBrowser(cookie), wrongCode(c.Code, i))
 			h.wantRefusal(err, ReasonCodeWrong)
 		}
-		_, err = h.CheckCode(t.Context(), newBrowser(cookie), c.Code) // too late
+		_, err = h.CheckCode(t.Context(), newBrowser(cookie), c.Code) // the limit has been reached
 		h.wantRefusal(err, want)
 	}
 	if ReasonTooManyAttempts.Class() != ReasonCodeWrong.Class() {
@@ -321,7 +326,7 @@ func wrongCode(code string, n int) string {
 	return guess
 }
 
-// mustRequestCode asks for a code from some place; the answer is always the same.
+// mustRequestCode requests a code from the given network and checks that the response is a challenge cookie.
 func (h *harness) mustRequestCode(email, organization, network string) {
 	h.Helper()
 	cookie, err := h.RequestEmailCode(h.Context(), EmailCodeRequest{Email: email, Organization: organization, Network: network})
@@ -330,7 +335,8 @@ func (h *harness) mustRequestCode(email, organization, network string) {
 	}
 }
 
-// Mails to one address are bounded, by whichever way the organization is named. Nobody sees it.
+// Emails to one address are limited, whether or not the request names the organization. The response does not reveal
+// that the limit was reached.
 func TestEmails_bounded(t *testing.T) {
 	h := newHarness(t)
 	for i := range 2 * maxEmailsPerNetwork {
@@ -346,13 +352,14 @@ func TestEmails_bounded(t *testing.T) {
 	}
 	c, _ := h.openChallenge(purposeCode, new(newBrowser(cookie)))
 	_, err = h.CheckCode(t.Context(), newBrowser(cookie), c.Code)
-	h.wantRefusal(err, ReasonCodeWrong) // nobody was told that code
+	h.wantRefusal(err, ReasonCodeWrong) // the code was never sent
 	h.Advance(emailWindow + time.Second)
 	h.mustRequestCode(staffAddress, "", "")
 	h.takeCode(staffAddress)
 }
 
-// From one place an outsider cannot use up the mails of somebody who is elsewhere; all places together are bounded, too.
+// An attacker on one network cannot exhaust the email limit of a user on another network. There is also a total limit
+// across all networks.
 func TestEmails_limitedPerNetwork(t *testing.T) {
 	h := newHarness(t)
 	sent := 0
@@ -375,7 +382,7 @@ func TestEmails_limitedPerNetwork(t *testing.T) {
 	}
 }
 
-// However many addresses and codes outsiders invent, they leave nothing in the ledger.
+// Requests with unknown addresses or invented codes store nothing in the ledger.
 func TestEmails_unknownAddressesStoreNothing(t *testing.T) {
 	h := newHarness(t)
 	for i := range 100 {
@@ -396,7 +403,7 @@ func TestEmails_unknownAddressesStoreNothing(t *testing.T) {
 	}
 }
 
-// An outsider who types recovery codes at random cannot lock out somebody who has a right one.
+// An attacker who guesses recovery codes cannot lock out a user who has a valid one.
 func TestRecovery_guessingCannotLockOutUser(t *testing.T) {
 	h := newHarness(t)
 	codes := h.enroll(breakGlassAddress, newAuthenticator()).Recovery
@@ -414,7 +421,7 @@ func TestRecovery_guessingCannotLockOutUser(t *testing.T) {
 		try(codes[0].Reveal())
 		h.takeCode(breakGlassAddress)
 	}
-	try(codes[1].Reveal()) // somebody who has all the codes does not get more mails
+	try(codes[1].Reveal()) // a different valid code does not reset the email limit
 	if n := len(h.takeEmails()); n != 0 {
 		t.Errorf("%d mails too many", n)
 	}
@@ -462,7 +469,7 @@ func TestRecoveryCodes(t *testing.T) {
 	}
 }
 
-// FuzzChallenge: no cookie opens but those that were sealed for its name.
+// FuzzChallenge checks that a challenge cookie is accepted only with the exact value that was sealed for it.
 func FuzzChallenge(f *testing.F) {
 	s, err := New(Deps{Keyring: seal.GenerateKeyring(), Identity: testIdentity(), Region: directory.Region{LoginURL: origin + "/login"}})
 	if err != nil {

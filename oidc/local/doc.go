@@ -1,16 +1,18 @@
-// Package local signs in the people who have no identity provider to come from: an organization's root user, its
-// break-glass addresses and the people who were invited by hand, with a passkey (Web Authentication Level 3), a recovery
-// code or a code by mail; and it lets them set these up.
-// It never tells others whether an address is known here, never keeps a code or a challenge but in a sealed cookie of
-// the browser that asked for it, and never decides what a session may do.
+// Package local signs in users without an identity provider: an organization's root user, its break-glass addresses,
+// and manually invited users. They authenticate with a passkey (WebAuthn Level 3), a recovery code, or a one-time code
+// sent by email. The package also lets them enroll these credentials.
 //
-// What opens a session, by what the address is to its organization when the session opens:
+// It never reveals whether an email address is known, and never decides what a session may do. Challenges and emailed
+// codes are stored only in a sealed cookie in the browser that requested them.
 //
-//	root          a passkey, or a recovery code and then a code by mail
-//	break-glass   a passkey or a recovery code, and then a code by mail
-//	invited       a passkey, or a code by mail, unless the organization wants its identity provider to be used
+// The required factors depend on the kind of account that the address has when the session opens:
 //
-// A sign-in is one challenge (challenge.go) from its first form to its session, and the ledger takes a challenge once.
-// Nothing is written before the first form is sent; then the ledger counts (limit.go), so that guessing is bounded over all
-// nodes of the region. A wrong first step is answered like a right one, with a form for a code that was never mailed.
+//	root          a passkey, or a recovery code and then an emailed code
+//	break-glass   a passkey or a recovery code, and then an emailed code
+//	invited       a passkey or an emailed code, unless the organization requires single sign-on
+//
+// A sign-in uses one challenge (challenge.go) for all of its steps, and the ledger accepts each challenge only once.
+// Nothing is written before the first form is submitted. After that, the ledger counts attempts (limit.go), so the
+// limits on guessing apply across all nodes of the region. A failed first step gets the same response as a successful
+// one: a form that asks for a code, although no code was sent.
 package local

@@ -10,30 +10,30 @@ import (
 	"domicile/internal/ui"
 )
 
-// maxSignInAge is the maximum age of a sign-in for changing passkeys and codes.
+// maxSignInAge is how long after signing in a user may change passkeys and recovery codes.
 const maxSignInAge = 15 * time.Minute
 
-// Caller is a signed-in person. The records are shared and immutable.
+// Caller is a signed-in user. The records are shared and must not be modified.
 type Caller struct {
 	User         *directory.User
 	Organization *directory.Organization
 	Session      *directory.Session
-	Language     *ui.Language // as of Visit
+	Language     *ui.Language // see Browser.Language
 }
 
-// Credentials are a person's passkeys and recovery codes.
+// Credentials describes a user's passkeys and recovery codes.
 type Credentials struct {
-	Prompt         Prompt // for a new passkey; empty without Passkeys, and if the sign-in is not fresh
+	Prompt         Prompt // for registering a passkey; empty if passkeys are unsupported or the sign-in is not recent
 	Email          string
 	Passkeys       []directory.Passkey
-	Root           bool // it is the root user, whose address can be changed
-	CanHaveCodes   bool // the person can have recovery codes
-	RemainingCodes int  // recovery codes that are left
-	Fresh          bool // the sign-in is recent enough to change something
+	Root           bool // whether this is the root user, whose address can be changed
+	CanHaveCodes   bool // whether the user can have recovery codes
+	RemainingCodes int  // number of unused recovery codes
+	Fresh          bool // whether the sign-in is recent enough to make changes
 }
 
-// ListCredentials lists a person's passkeys and recovery codes. The error is a *Refusal, of ClassNotLocal for a session from an identity provider
-// or a break-glass session.
+// ListCredentials returns a user's passkeys and recovery codes. Any error is a *Refusal, with ClassNotLocal for a
+// break-glass session or a session from an identity provider.
 func (s *Service) ListCredentials(ctx context.Context, p Caller) (Credentials, error) {
 	list, refusal := s.listCredentials(ctx, p)
 	return list, s.logRefusal(ctx, "keys", refusal)
@@ -56,7 +56,7 @@ func (s *Service) listCredentials(ctx context.Context, p Caller) (Credentials, *
 	return list, refusal
 }
 
-// AddPasskey adds a passkey. The error is a *Refusal.
+// AddPasskey registers a passkey for a signed-in user. Any error is a *Refusal.
 func (s *Service) AddPasskey(ctx context.Context, p Caller, browser Browser, reg Registration) (EnrollResult, error) {
 	result, refusal := s.addPasskey(ctx, p, &browser, reg)
 	return result, s.logRefusal(ctx, "add passkey", refusal)
@@ -77,7 +77,8 @@ func (s *Service) addPasskey(ctx context.Context, p Caller, browser *Browser, re
 	return EnrollResult{Email: owner.account.email, Passkey: put.Name, ClearCookie: s.cookieName(purposeRegister)}, nil
 }
 
-// RemovePasskey removes a passkey by its raw id; one that is not there is a no-op. The error is a *Refusal.
+// RemovePasskey removes the passkey with the given raw credential ID. It does nothing if the passkey does not exist.
+// Any error is a *Refusal.
 func (s *Service) RemovePasskey(ctx context.Context, p Caller, id string) error {
 	return s.logRefusal(ctx, "remove passkey", s.removePasskey(ctx, p, id))
 }
@@ -94,7 +95,8 @@ func (s *Service) removePasskey(ctx context.Context, p Caller, id string) *Refus
 	return nil
 }
 
-// RegenerateRecoveryCodes replaces the recovery codes and returns the new ones, to be shown once. The error is a *Refusal.
+// RegenerateRecoveryCodes replaces the user's recovery codes and returns the new codes, which can be displayed only
+// once. Any error is a *Refusal.
 func (s *Service) RegenerateRecoveryCodes(ctx context.Context, p Caller) (EnrollResult, error) {
 	result, refusal := s.regenerateRecoveryCodes(ctx, p)
 	return result, s.logRefusal(ctx, "renew codes", refusal)
@@ -117,13 +119,13 @@ func (s *Service) regenerateRecoveryCodes(ctx context.Context, p Caller) (Enroll
 	return result, nil
 }
 
-// credentialOwner is a person and their place in the ledger.
+// credentialOwner is an account together with the state of its organization.
 type credentialOwner struct {
 	organization *state.Organization
 	account      account
 }
 
-// callerAccount finds the address whose credentials a person may manage.
+// callerAccount returns the account whose credentials p may manage.
 func (s *Service) callerAccount(ctx context.Context, p Caller) (credentialOwner, *Refusal) {
 	email := localSignInEmail(p)
 	if email == "" {
@@ -139,7 +141,7 @@ func (s *Service) callerAccount(ctx context.Context, p Caller) (credentialOwner,
 	}
 	acct, ok := findLocalAccount(o, email)
 	if !ok || acct.user != p.User.ID || acct.kind == directory.AccountBreakGlass {
-		return credentialOwner{}, refuse(ReasonNotLocal, nil) // the address is another person's now
+		return credentialOwner{}, refuse(ReasonNotLocal, nil) // the address now belongs to another user
 	}
 	return credentialOwner{o, acct}, nil
 }
@@ -155,8 +157,8 @@ func (s *Service) isFresh(session *directory.Session) bool {
 	return s.now() < session.Created+directory.Time(maxSignInAge.Microseconds())
 }
 
-// localSignInEmail returns the address that a person signed in here with; empty if they did not. A break-glass session acts for the
-// root user, but does not manage the root user's credentials.
+// localSignInEmail returns the email address that p used for a local sign-in, or "" for any other kind of session. A
+// break-glass session acts as the root user, but cannot manage the root user's credentials.
 func localSignInEmail(p Caller) string {
 	if p.Session.Kind != directory.SessionLocal {
 		return ""

@@ -25,14 +25,14 @@ const (
 
 	rootAddress       = "root@acme.example"
 	breakGlassAddress = "spare@acme.example"   // break-glass
-	guestAddress      = "guest@contractor.org" // invited, of a foreign domain
-	staffAddress      = "staff@acme.example"   // invited, of an own domain
+	guestAddress      = "guest@contractor.org" // invited, outside the organization's domains
+	staffAddress      = "staff@acme.example"   // invited, in the organization's domain
 	origin            = "https://eu.example.com"
 )
 
 func testIdentity() state.Identity { return state.Identity{Region: "eu", Cluster: "cluster-1"} }
 
-// harness is a service over a ledger whose time stands still, with two organizations and a mail box.
+// harness is a Service backed by a ledger with a stopped clock and two organizations. It captures all outgoing emails.
 type harness struct {
 	*testing.T
 	*Service
@@ -60,7 +60,7 @@ func newHarness(t *testing.T) *harness {
 	return h
 }
 
-// newService makes a service of a region over the same ledger and keys.
+// newService returns a Service for the given region that shares the harness's ledger and keyring.
 func (h *harness) newService(region, loginURL string) *Service {
 	h.Helper()
 	s, err := New(Deps{
@@ -81,7 +81,7 @@ func (h *harness) captureEmail(_ context.Context, msg mail.Message) error {
 	return nil
 }
 
-// takeEmails returns the letters since the last call.
+// takeEmails waits for pending emails and returns those that were sent since the last call.
 func (h *harness) takeEmails() []mail.Message {
 	h.Wait(h.Context())
 	h.mu.Lock()
@@ -93,7 +93,7 @@ func (h *harness) takeEmails() []mail.Message {
 
 var emailCodePattern = regexp.MustCompile(`(?m)^ +(\d{4} \d{4})$`)
 
-// takeCode returns the code of the only letter, which went to this address.
+// takeCode checks that exactly one email was sent, to the given address, and returns the code in it.
 func (h *harness) takeCode(to string) string {
 	h.Helper()
 	emails := h.takeEmails()
@@ -114,7 +114,7 @@ func (h *harness) invite(org directory.OrganizationID, email string) {
 	}})
 }
 
-// updateAcme updates acme.
+// updateAcme applies edit to the settings of the acme organization.
 func (h *harness) updateAcme(edit func(*command.OrganizationFields)) {
 	h.Helper()
 	o, _ := h.FSM.View().Organization(acme)
@@ -140,7 +140,7 @@ func (h *harness) sendEnrollmentEmail(ctx context.Context, org directory.Organiz
 	return err
 }
 
-// enrollmentToken mails a set-up link and returns its token.
+// enrollmentToken emails an enrollment link to address and returns the link's token.
 func (h *harness) enrollmentToken(address string) string {
 	h.Helper()
 	if err := h.sendEnrollmentEmail(h.Context(), acme, address, "operator"); err != nil {
@@ -162,7 +162,7 @@ func newAuthenticator() *localtest.Authenticator {
 	return &localtest.Authenticator{Origin: origin, Domain: "eu.example.com"}
 }
 
-// enroll sets up an address by a mailed link.
+// enroll registers a passkey for address using an emailed enrollment link.
 func (h *harness) enroll(address string, key *localtest.Authenticator) EnrollResult {
 	h.Helper()
 	token := h.enrollmentToken(address)
@@ -186,7 +186,8 @@ func (h *harness) createPasskey(key *localtest.Authenticator, prompt Prompt) []b
 	return response
 }
 
-// signChallenge begins a sign-in with a passkey and signs its challenge.
+// signChallenge starts a passkey sign-in. It returns the browser that holds the challenge cookie, and the
+// authenticator's assertion.
 func (h *harness) signChallenge(key *localtest.Authenticator) (Browser, []byte) {
 	h.Helper()
 	prompt, err := h.BeginPasskeySignIn(h.Context())
@@ -208,7 +209,7 @@ func newBrowser(cookies ...Cookie) Browser {
 	return b
 }
 
-// session returns what a sign-in opened.
+// session returns the session that a sign-in opened.
 func (h *harness) session(result *SignedIn) *directory.Session {
 	h.Helper()
 	session, ok := h.FSM.View().Session(seal.HashToken(result.Token.Reveal()))
@@ -218,7 +219,7 @@ func (h *harness) session(result *SignedIn) *directory.Session {
 	return session
 }
 
-// wantRefusal checks the reason of an error.
+// wantRefusal checks that err is a *Refusal with the given reason and a reference.
 func (h *harness) wantRefusal(err error, want Reason) {
 	h.Helper()
 	refusal, ok := err.(*Refusal)

@@ -10,52 +10,55 @@ import (
 	"domicile/internal/seal"
 )
 
-// Limits on guesses and e-mails, across all nodes of the region. A code has eight digits, and at most ten are sent to an
-// address in a quarter of an hour, so that an attacker who tries all day, from several networks, has a chance of 1 in 20,000.
+// Limits on guesses and emails, counted across all nodes of the region. A code has eight digits, and an address
+// receives at most ten codes in 15 minutes. An attacker who guesses for a whole day from several networks therefore has
+// a 1 in 20,000 chance of success.
 const (
-	maxEmailsPerNetwork = 5  // to one address of one organization, requested from one network
-	maxEmailsTotal      = 10 // the same, from all networks
-	maxAttempts         = 5  // of one challenge
+	maxEmailsPerNetwork = 5  // per address, organization and requesting network
+	maxEmailsTotal      = 10 // per address and organization, across all networks
+	maxAttempts         = 5  // per challenge
 	emailWindow         = 15 * time.Minute
 )
 
-// allowEmail counts an e-mail to an address before it is sent, and reports whether it may be sent. If it may not, the caller does
-// not learn this: the response is the same as for unknown addresses.
+// allowEmail counts an email against the limits for key and reports whether it may be sent. An unauthenticated user who
+// reaches a limit is not told so, and gets the same response as for an unknown address.
 //
-// An outsider must not be able to use up somebody else's e-mails. Each network gets only a part of the limit, so that it takes
-// several to exhaust it. If an address requires a first step before an e-mail is sent, it would be locked out just when it is
-// needed most, so e-mails after a successful first step are counted separately from those that anybody may request.
+// An attacker must not be able to exhaust another user's limit. Each network may use only part of the limit, so
+// exhausting it takes several networks. Emails that follow a successful first step are counted separately from those
+// that anyone can request. Otherwise, an account that requires a first step could be locked out when it is needed most.
 func (s *Service) allowEmail(ctx context.Context, network string, key ...string) (bool, *Refusal) {
 	return s.countAttempt(ctx, false, s.deps.Now().Add(emailWindow),
 		attemptCounter{maxEmailsPerNetwork, append([]string{"mail", network}, key...)},
 		attemptCounter{maxEmailsTotal, append([]string{"all mail"}, key...)})
 }
 
-// allowAttempt counts an attempt before the code is checked, and reports whether the attempt is allowed.
+// allowAttempt counts an attempt to enter the challenge's code and reports whether the attempt is allowed. It must be
+// called before the code is checked.
 func (s *Service) allowAttempt(ctx context.Context, c *challenge) (bool, *Refusal) {
 	return s.countAttempt(ctx, c.Decoy, time.Unix(c.Expires, 0).Add(clockSkewMargin), attemptCounter{maxAttempts, []string{"try", c.ID}})
 }
 
-// simulateCount performs the same ledger write without an effect, so that the response for an unknown address takes as long as for
-// others.
+// simulateCount proposes a command that has no effect, so that the response takes as long for an unknown address as for
+// a known one.
 func (s *Service) simulateCount(ctx context.Context) *Refusal {
 	_, refusal := s.countAttempt(ctx, true, s.deps.Now().Add(emailWindow), attemptCounter{maxEmailsPerNetwork, []string{"nothing"}})
 	return refusal
 }
 
-// attemptCounter is a counter of limited attempts.
+// attemptCounter describes a counter in the ledger and its limit.
 type attemptCounter struct {
 	limit int
 	parts []string
 }
 
-// key identifies a tally in the ledger. No part contains a NUL: ids, folded addresses and networks cannot.
+// key returns the counter's key in the ledger. NUL is a safe separator because IDs, normalized addresses and networks
+// cannot contain it.
 func (t *attemptCounter) key() directory.Hash {
 	return seal.HashToken("local attempts\x00" + strings.Join(t.parts, "\x00"))
 }
 
-// countAttempt counts one attempt in the ledger, and reports whether it is within the limit. An attempt for an unknown address is void, and
-// leaves no trace.
+// countAttempt increments the counters in the ledger and reports whether the attempt is within their limits. If decoy
+// is true, as for an unknown address, the ledger stores nothing.
 func (s *Service) countAttempt(ctx context.Context, decoy bool, until time.Time, counters ...attemptCounter) (bool, *Refusal) {
 	cmd := &command.CountAttempt{Expires: directory.Time(until.UnixMicro()), Void: decoy}
 	for _, t := range counters {

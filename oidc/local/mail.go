@@ -11,7 +11,7 @@ import (
 	"domicile/mail"
 )
 
-// signInCodeEmail is the mail with the code of a challenge.
+// signInCodeEmail returns the email that contains a challenge's sign-in code.
 func (s *Service) signInCodeEmail(acct *account, c *challenge, l *ui.Language) mail.Message {
 	name, code := acct.organization.Name, c.formatCode()
 	why := l.Text("You received this mail because somebody requested a code for your address. If this wasn’t you, ignore this mail: nobody can sign in without the code.")
@@ -32,12 +32,12 @@ func codeValidityText(l *ui.Language) string {
 	return l.Text("It is valid once, for %d minutes, in the browser where you requested it.", int(challengeLifetime.Minutes()))
 }
 
-// formatCode is the code as people read it.
+// formatCode returns the code in two groups of digits, for readability.
 func (c *challenge) formatCode() string {
 	return c.Code[:emailCodeDigits/2] + " " + c.Code[emailCodeDigits/2:]
 }
 
-// confirmAddressEmail is the mail with the code that confirms an address for the root user.
+// confirmAddressEmail returns the email with the code that confirms the root user's new address.
 func (s *Service) confirmAddressEmail(org *directory.Organization, c *challenge, l *ui.Language) mail.Message {
 	return mail.Message{
 		ID: "root-address." + seal.NewID(), To: c.Email, Organization: org.ID, Language: l,
@@ -49,7 +49,7 @@ func (s *Service) confirmAddressEmail(org *directory.Organization, c *challenge,
 	}
 }
 
-// addressChangedEmail tells the root user's previous address about the change.
+// addressChangedEmail returns the email that notifies the root user's previous address of the change.
 func (s *Service) addressChangedEmail(org *directory.Organization, move directory.RootEmailChange, link string) mail.Message {
 	l := s.deps.Language
 	return mail.Message{
@@ -66,7 +66,8 @@ func (s *Service) addressChangedEmail(org *directory.Organization, move director
 	}
 }
 
-// enrollmentEmail is the mail with the link to the set-up page. An open invitation says who invites to what.
+// enrollmentEmail returns the email that contains an enrollment link. If the user has a pending invitation, the email
+// also names the inviter and the roles and teams.
 func (s *Service) enrollmentEmail(acct *account, link string) mail.Message {
 	l, name := s.deps.Language, acct.organization.Name
 	msg := mail.Message{
@@ -93,7 +94,8 @@ func (s *Service) enrollmentEmail(acct *account, link string) mail.Message {
 	return msg
 }
 
-// brandQuery makes a sign-in page show the organization's brand; empty if it has none.
+// brandQuery returns the query string that makes a sign-in page show the organization's brand, or "" if the
+// organization has no brand.
 func (a *account) brandQuery() string {
 	if a.orgState.Brand().Version == 0 {
 		return ""
@@ -101,7 +103,7 @@ func (a *account) brandQuery() string {
 	return "?organization=" + a.organization.Slug
 }
 
-// ssoInvitationEmail is the invitation for a person who signs in with an existing account.
+// ssoInvitationEmail returns the invitation for a user who must sign in through the identity provider.
 func (s *Service) ssoInvitationEmail(acct *account) mail.Message {
 	l := s.deps.Language
 	msg := mail.Message{
@@ -112,7 +114,7 @@ func (s *Service) ssoInvitationEmail(acct *account) mail.Message {
 	return msg
 }
 
-// addInvitation turns a letter into an invitation.
+// addInvitation fills in the subject and body of msg with the account's invitation.
 func (a *account) addInvitation(msg *mail.Message) {
 	l, name := msg.Language, a.organization.Name
 	msg.Subject, msg.Text = l.Text("You are invited to %s", name), []string{l.Text("You are invited to join %s.", name)}
@@ -129,10 +131,10 @@ func (a *account) addInvitation(msg *mail.Message) {
 	msg.Why = l.Text("You received this mail because somebody at %s entered your address. If you don’t know them, ignore this mail.", name)
 }
 
-// maxTeams bounds the teams that an invitation names.
+// maxTeams is the maximum number of teams listed in an invitation.
 const maxTeams = 10
 
-// invitationFacts lists the teams and roles that the invitation is for.
+// invitationFacts returns the role, teams and expiration time to list in an invitation.
 func (a *account) invitationFacts(l *ui.Language) []mail.Fact {
 	roles := map[directory.RoleID]string{
 		directory.RoleOwner: l.Text("Owner"), directory.RoleAdministrator: l.Text("Administrator"), directory.RoleMember: l.Text("Member"),

@@ -13,7 +13,7 @@ import (
 
 func TestTexts_areTranslated(t *testing.T) { uitest.CheckTranslated(t, "mail.go") }
 
-// A person who must use the identity provider is invited to do so.
+// A user who must use the identity provider gets an invitation that links to the organization's sign-in page.
 func TestEnrollmentEmail_linksToSSOWhenRequired(t *testing.T) {
 	h := newHarness(t)
 	h.addConnection()
@@ -28,7 +28,7 @@ func TestEnrollmentEmail_linksToSSOWhenRequired(t *testing.T) {
 	}
 }
 
-// An invitation says who invites, and to what; the words of others stay theirs.
+// An invitation names the inviter, the role and the teams. A user-supplied name cannot inject lines into the email.
 func TestEnrollmentEmail_describesInvitation(t *testing.T) {
 	h := newHarness(t)
 	const ada, maliciousName = "ada@acme.example", "Mallory\r\nBcc: x@evil.example <b>"
@@ -68,7 +68,7 @@ func TestEnrollmentEmail_describesInvitation(t *testing.T) {
 	h.enrollmentToken(guestAddress)
 }
 
-// A code comes in the language of the browser that asked for it, and is in the subject.
+// The email uses the language of the browser that requested the code, and has the code in its subject.
 func TestCodeEmail_usesBrowserLanguage(t *testing.T) {
 	h := newHarness(t)
 	for accept, want := range map[string]string{"de": " ist Ihr Code für Acme", "en": " is your code for Acme", "": " is your code for Acme"} {

@@ -7,7 +7,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// Metrics measures the service. Labels come from fixed lists; nothing names a person or an organization.
+// Metrics holds the service's Prometheus metrics. Label values come from fixed lists and never identify a user or an
+// organization.
 type Metrics struct {
 	signins *prometheus.CounterVec
 	emails  *prometheus.CounterVec
@@ -48,7 +49,8 @@ const (
 	emailLimited = "limited"
 )
 
-// recordStep counts and logs how a step of a sign-in ended, and returns the refusal as an error.
+// recordStep counts the outcome of a sign-in step. If the step was refused, it logs the refusal and returns it as an
+// error.
 func (s *Service) recordStep(ctx context.Context, step, outcome string, refusal *Refusal) error {
 	if refusal != nil {
 		outcome = string(refusal.Reason)
@@ -57,7 +59,8 @@ func (s *Service) recordStep(ctx context.Context, step, outcome string, refusal 
 	return s.logRefusal(ctx, step, refusal)
 }
 
-// logRefusal logs a refusal and returns it as an error. Codes and ids only are logged.
+// logRefusal logs a refusal and returns it as an error, or returns nil if refusal is nil. It logs only the step, the
+// reason code and the reference.
 func (s *Service) logRefusal(ctx context.Context, step string, refusal *Refusal) error {
 	if refusal == nil {
 		return nil

@@ -19,16 +19,16 @@ import (
 	"domicile/internal/ui"
 )
 
-// maxResponse limits a browser's passkey response, in bytes.
+// maxResponse is the maximum size of a WebAuthn response from a browser, in bytes.
 const maxResponse = 32 << 10
 
-// newRelyingParty sets up the relying party. Passkeys must be discoverable, because people do not enter an address first. They must
-// verify their user, because that makes one passkey two factors. We do not ask for the maker of the authenticator (attestation
-// "none"). Anything else that browsers send is ignored: nothing here depends on it.
+// newRelyingParty configures the WebAuthn relying party. Credentials must be discoverable, because users do not enter
+// an email address first. User verification is required, because it lets a single passkey count as two factors.
+// Attestation is not requested. Unsolicited extension outputs are ignored, because nothing depends on them.
 func newRelyingParty(domain, origin string) (*webauthn.WebAuthn, error) {
 	return webauthn.New(&webauthn.Config{
 		RPID:                  domain,
-		RPDisplayName:         domain, // browsers show that too; the brand may change
+		RPDisplayName:         domain, // browsers display the domain anyway, and the brand may change
 		RPOrigins:             []string{origin},
 		AttestationPreference: protocol.PreferNoAttestation,
 		AuthenticatorSelection: protocol.AuthenticatorSelection{
@@ -40,17 +40,18 @@ func newRelyingParty(domain, origin string) (*webauthn.WebAuthn, error) {
 	})
 }
 
-// Prompt is what a page needs to let the browser ask for a passkey.
+// Prompt holds the data that a page needs to start a WebAuthn ceremony in the browser.
 type Prompt struct {
-	Options []byte // JSON of PublicKeyCredentialRequestOptions or …CreationOptions (Web Authentication §5.1.8, §5.1.10)
+	Options []byte // PublicKeyCredentialRequestOptions or PublicKeyCredentialCreationOptions as JSON (WebAuthn §5.1.8, §5.1.10)
 	Cookie  Cookie
 }
 
-// SupportsPasskeys reports whether the sign-in page can use passkeys at all: it needs a domain.
+// SupportsPasskeys reports whether the sign-in page can use passkeys. WebAuthn requires a domain name, not an IP
+// address.
 func (s *Service) SupportsPasskeys() bool { return s.relyingParty != nil }
 
-// BeginPasskeySignIn begins a sign-in with a passkey. Nothing is written. Without Passkeys it returns an empty Prompt. The error is a
-// *Refusal.
+// BeginPasskeySignIn starts a sign-in with a passkey. It does not write to the ledger. If passkeys are not supported,
+// it returns an empty Prompt. Any error is a *Refusal.
 func (s *Service) BeginPasskeySignIn(ctx context.Context) (Prompt, error) {
 	prompt, refusal := s.beginPasskeySignIn()
 	return prompt, s.logRefusal(ctx, "ask", refusal)
@@ -81,14 +82,15 @@ func (s *Service) newPrompt(p purpose, c *challenge, request any) (Prompt, *Refu
 	return Prompt{Options: options, Cookie: cookie}, nil
 }
 
-// Step is the result of a first step: the person is signed in, or must enter a code that was sent by e-mail.
+// Step is the result of the first step of a sign-in. The user is either signed in or must enter an emailed code.
 type Step struct {
-	SignedIn    *SignedIn // nil: a code is wanted
-	Code        Cookie    // for CheckCode
+	SignedIn    *SignedIn // nil if a code is required
+	Code        Cookie    // challenge cookie for CheckCode
 	ClearCookie string    // name of a cookie to delete
 }
 
-// CheckPasskey takes the browser's answer to BeginPasskeySignIn, as JSON (PublicKeyCredential.toJSON). The error is a *Refusal.
+// CheckPasskey verifies the browser's response to BeginPasskeySignIn, given as JSON (PublicKeyCredential.toJSON). Any
+// error is a *Refusal.
 func (s *Service) CheckPasskey(ctx context.Context, browser Browser, response []byte) (Step, error) {
 	step, refusal := s.checkPasskey(ctx, &browser, response)
 	outcome := outcomeOK
@@ -125,7 +127,8 @@ func (s *Service) checkPasskey(ctx context.Context, browser *Browser, response [
 	return step, refusal
 }
 
-// completePasskeyStep continues after a passkey has signed the challenge.
+// completePasskeyStep continues a sign-in after the assertion has been verified. It emails a code for a break-glass
+// account, and opens the session for any other account.
 func (s *Service) completePasskeyStep(
 	ctx context.Context, view *state.View, c *challenge, browser *Browser, credentials *directory.Credentials, used *webauthn.Credential,
 ) (Step, *Refusal) {
@@ -149,8 +152,8 @@ func (s *Service) completePasskeyStep(
 	return Step{SignedIn: result}, refusal
 }
 
-// verifyAssertion verifies that one of the region's passkeys signed the challenge (Web Authentication §7.2). On failure it also returns the
-// credentials, if there are any.
+// verifyAssertion verifies that one of the region's passkeys signed the challenge (WebAuthn §7.2). If the passkey is
+// known, its owner's credentials are returned even when verification fails.
 func (s *Service) verifyAssertion(view *state.View, c *challenge, response []byte) (*directory.Credentials, *webauthn.Credential, *Refusal) {
 	if s.relyingParty == nil || len(response) > maxResponse {
 		return nil, nil, refuse(ReasonPasskey, nil)
@@ -187,7 +190,7 @@ func newUserHandler(view *state.View) webauthn.DiscoverableUserHandler {
 	}
 }
 
-// webauthnUser presents a person's passkeys to the library.
+// webauthnUser adapts a user's passkeys to the webauthn.User interface.
 type webauthnUser struct {
 	handle   string
 	name     string
@@ -211,12 +214,12 @@ func (u webauthnUser) WebAuthnCredentials() []webauthn.Credential {
 	return list
 }
 
-// credentialParameters are the algorithms that a new passkey may have: EdDSA, ES256, RS256.
+// credentialParameters returns the algorithms allowed for a new passkey: EdDSA, ES256 and RS256.
 func credentialParameters() []protocol.CredentialParameter {
 	return webauthn.CredentialParametersRecommendedL3()
 }
 
-// beginRegistration begins the registration of a passkey for an address (Web Authentication §5.1.3).
+// beginRegistration starts the registration of a passkey for an account (WebAuthn §5.1.3).
 func (s *Service) beginRegistration(o *state.Organization, acct *account) (Prompt, *Refusal) {
 	if s.relyingParty == nil {
 		return Prompt{}, nil
@@ -238,7 +241,8 @@ func (s *Service) beginRegistration(o *state.Organization, acct *account) (Promp
 	return s.newPrompt(purposeRegister, &c, creation.Response)
 }
 
-// finishRegistration verifies the browser's answer to beginRegistration (Web Authentication §7.1), for the same address.
+// finishRegistration verifies the browser's response to beginRegistration (WebAuthn §7.1) and returns the command that
+// stores the passkey. The challenge must belong to the same account.
 func (s *Service) finishRegistration(browser *Browser, o *state.Organization, acct *account, reg Registration) (*command.PutPasskey, *Refusal) {
 	c, refusal := s.openChallenge(purposeRegister, browser)
 	if refusal != nil {
@@ -248,7 +252,7 @@ func (s *Service) finishRegistration(browser *Browser, o *state.Organization, ac
 		return nil, refuse(ReasonChallengeInvalid, nil)
 	}
 	if creds, ok := o.Credentials(acct.email); ok && creds.Handle != c.UserHandle {
-		return nil, refuse(ReasonChallengeExpired, nil) // they were recreated meanwhile
+		return nil, refuse(ReasonChallengeExpired, nil) // the credentials were recreated after the challenge was issued
 	}
 	if s.relyingParty == nil || len(reg.Response) > maxResponse {
 		return nil, refuse(ReasonPasskey, nil)
@@ -269,13 +273,14 @@ func (s *Service) finishRegistration(browser *Browser, o *state.Organization, ac
 	}}, nil
 }
 
-// Registration is what a browser and its owner say about a new passkey.
+// Registration holds the browser's registration response and the name that the user chose for the new passkey.
 type Registration struct {
 	Response []byte // JSON (PublicKeyCredential.toJSON)
-	Name     string // the name that its owner gave it; empty: its creation time
+	Name     string // if empty, the passkey is named after its creation date
 }
 
-// authenticatorModel returns the id of the authenticator's model; all zeros if it does not report one.
+// authenticatorModel returns the AAGUID, which identifies the authenticator's model. It returns "" if the authenticator
+// reports no model (all zeros).
 func authenticatorModel(aaguid []byte) string {
 	if len(bytes.Trim(aaguid, "\x00")) == 0 {
 		return ""

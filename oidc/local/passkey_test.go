@@ -10,7 +10,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-// The root user sets up by a mailed link and signs in with the passkey alone.
+// The root user enrolls through an emailed link and then signs in with only the passkey.
 func TestPasskey_root(t *testing.T) {
 	h, key := newHarness(t), newAuthenticator()
 	enrolled := h.enroll(rootAddress, key)
@@ -45,7 +45,7 @@ func TestPasskey_root(t *testing.T) {
 	}
 }
 
-// An invited person signs in with a passkey alone, and gets no recovery codes.
+// An invited user signs in with only a passkey, and gets no recovery codes.
 func TestPasskey_invited(t *testing.T) {
 	h, key := newHarness(t), newAuthenticator()
 	if enrolled := h.enroll(guestAddress, key); len(enrolled.Recovery) != 0 {
@@ -58,7 +58,7 @@ func TestPasskey_invited(t *testing.T) {
 	}
 }
 
-// A break-glass address needs a code by mail after the passkey, and gets a short session for the root user.
+// A break-glass address needs an emailed code after the passkey, and gets a short session as the root user.
 func TestPasskey_breakGlass(t *testing.T) {
 	h, key := newHarness(t), newAuthenticator()
 	h.updateAcme(func(f *command.OrganizationFields) {
@@ -87,7 +87,7 @@ func TestPasskey_breakGlass(t *testing.T) {
 	if !slices.Contains(messages, directory.MessageBreakGlass) || !slices.Contains(messages, directory.MessageCredentials) {
 		t.Errorf("messages %v: owners are not told", messages)
 	}
-	// The assertion and the code were for one session.
+	// The assertion and the code cannot open a second session.
 	if _, err := h.CheckCode(t.Context(), newBrowser(step.Code), code); err == nil {
 		t.Error("the code worked twice")
 	} else {
@@ -144,7 +144,7 @@ func TestPasskey_refusals(t *testing.T) {
 		t.Fatal(err)
 	}
 	h.createPasskey(outsider, page.Prompt)
-	browser, response = h.signChallenge(outsider) // made, and never registered
+	browser, response = h.signChallenge(outsider) // created, but never registered
 	check(browser, response, ReasonPasskeyUnknown)
 	for _, bad := range []string{"", "{}", "null", `{"id":"AA"}`, "\x00", strings.Repeat("x", maxResponse+1)} {
 		browser, _ = h.signChallenge(key)
@@ -154,7 +154,7 @@ func TestPasskey_refusals(t *testing.T) {
 	check(browser, response, ReasonUnavailable)
 }
 
-// A passkey whose counter does not move was copied.
+// A passkey whose signature counter does not increase is treated as cloned.
 func TestPasskey_cloned(t *testing.T) {
 	h, key := newHarness(t), newAuthenticator()
 	key.Counter = 7
@@ -169,7 +169,7 @@ func TestPasskey_cloned(t *testing.T) {
 	h.wantRefusal(err, ReasonPasskeyCloned)
 }
 
-// The rights of an address are decided when it signs in, not when it set up its passkey.
+// The kind of account is checked at sign-in, not when the passkey was registered.
 func TestPasskey_checksAccountKindAtSignIn(t *testing.T) {
 	h := newHarness(t)
 	guest, staff, breakGlass := newAuthenticator(), newAuthenticator(), newAuthenticator()
@@ -181,7 +181,7 @@ func TestPasskey_checksAccountKindAtSignIn(t *testing.T) {
 	h.updateAcme(func(f *command.OrganizationFields) { f.SignIn.RequireSSO, f.BreakGlass = true, nil })
 	browser, response := h.signChallenge(staff)
 	_, err := h.CheckPasskey(t.Context(), browser, response)
-	h.wantRefusal(err, ReasonNotAllowed) // the identity provider is there, and has to be used
+	h.wantRefusal(err, ReasonNotAllowed) // the user must now sign in through the identity provider
 	browser, response = h.signChallenge(guest)
 	if _, err := h.CheckPasskey(t.Context(), browser, response); err != nil {
 		t.Errorf("a foreign domain: %v", err)
@@ -198,10 +198,10 @@ func TestPasskey_checksAccountKindAtSignIn(t *testing.T) {
 	}})
 	browser, response = h.signChallenge(guest)
 	_, err = h.CheckPasskey(t.Context(), browser, response)
-	h.wantRefusal(err, ReasonPasskeyUnknown) // it was the predecessor's
+	h.wantRefusal(err, ReasonPasskeyUnknown) // the passkey belonged to the deleted user
 }
 
-// Without a domain there are no passkeys, and all else works.
+// Passkeys are disabled if the sign-in page's host is an IP address, but the service still works.
 func TestPasskeys_requireDomainName(t *testing.T) {
 	h := newHarness(t)
 	for page, want := range map[string]bool{

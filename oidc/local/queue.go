@@ -11,25 +11,26 @@ import (
 	"domicile/mail"
 )
 
-// maxQueuedEmails is the largest number of e-mails that wait for the mail server or are being sent, on one node. Above it, sign-ins
-// that need a code are refused, because the code could not be sent.
+// maxQueuedEmails is the maximum number of emails that one node can have queued or in flight. Beyond this limit,
+// sign-ins that require a code are refused, because the code could not be sent.
 const maxQueuedEmails = 256
 
-// The pause between two attempts to send a letter, while the mail server is busy or defers it.
+// Minimum and maximum delay between attempts to send an email while the mail server is busy or defers it.
 const (
 	minRetryDelay = 2 * time.Second
 	maxRetryDelay = 30 * time.Second
 )
 
-// drainTimeout is for the letters that are left when the node stops.
+// drainTimeout is how long a stopping node waits for pending emails.
 const drainTimeout = 10 * time.Second
 
-// emailQueue has the letters that are on their way, in the order in which Deps.Mail takes them.
+// emailQueue tracks and limits the emails that are being sent. Deps.Mail determines the order in which they are
+// delivered.
 type emailQueue struct {
-	slots      chan struct{} // one for each letter
-	retryDelay time.Duration // the first pause, see minRetryDelay
+	slots      chan struct{} // semaphore with one element per pending email
+	retryDelay time.Duration // initial delay, normally minRetryDelay
 	wg         sync.WaitGroup
-	stopping   chan struct{} // closed when the node stops: no letter waits for another try any more
+	stopping   chan struct{} // closed when the node stops, which cancels all retries
 	stop       func()
 }
 
@@ -41,7 +42,7 @@ func newEmailQueue() *emailQueue {
 	}
 }
 
-// tryAcquire takes a slot, which leave releases. If none is free, the person has to try again later.
+// tryAcquire reserves a slot and reports whether one was free. The caller must free the slot with release.
 func (q *emailQueue) tryAcquire() bool {
 	select {
 	case q.slots <- struct{}{}:
@@ -53,20 +54,22 @@ func (q *emailQueue) tryAcquire() bool {
 
 func (q *emailQueue) release() { <-q.slots }
 
-// canSendEmail reports whether a code could be mailed now, for known and unknown people alike: the answer must not tell who exists.
+// canSendEmail reports whether a code could be sent now. It is checked for known and unknown addresses alike, so that
+// the response does not reveal which users exist.
 func (s *Service) canSendEmail() bool {
 	return s.deps.Mail != nil && len(s.queue.slots) < cap(s.queue.slots)
 }
 
-// refuseEmail tells the person who asked for a code, and the operator, that no e-mail can be sent now.
+// refuseEmail logs and counts an email that cannot be sent now, and returns the refusal for the user who requested it.
 func (s *Service) refuseEmail(ctx context.Context) *Refusal {
 	s.deps.Metrics.emails.WithLabelValues(emailDropped).Inc()
 	s.deps.Logger.WarnContext(ctx, "no sign-in mails: there is no mail server, or too many wait for it", slog.Int("waiting", len(s.queue.slots)))
 	return refuse(ReasonEmailUnavailable, nil)
 }
 
-// sendInBackground mails a code in the background; the caller has entered the queue. The response to the form must not reveal how long that
-// takes, or whether it happens at all. If the mail server defers the letter, it is retried while the code is valid.
+// sendInBackground sends an email with a code asynchronously, so that the response time does not reveal whether an
+// email was sent. The caller must have acquired a queue slot. If the mail server defers the email, delivery is retried
+// for as long as the code is valid.
 func (s *Service) sendInBackground(ctx context.Context, msg mail.Message, lifetime time.Duration) {
 	s.queue.wg.Go(func() {
 		defer s.queue.release()
@@ -86,14 +89,14 @@ func (s *Service) sendInBackground(ctx context.Context, msg mail.Message, lifeti
 	})
 }
 
-// isPermanent reports whether it is pointless to send an e-mail again: the address does not exist, or the mail server refuses to
-// relay for us.
+// isPermanent reports whether err is a delivery failure that a retry cannot fix: the address does not exist, or the
+// mail server refuses to relay the email.
 func isPermanent(err error) bool {
 	kind := directory.KindOf(err)
 	return kind == directory.KindInvalid || kind == directory.KindForbidden
 }
 
-// waitToRetry waits before the next try, and reports whether there is one.
+// waitToRetry sleeps for d and returns true. It returns false early if ctx is done or the node is stopping.
 func (s *Service) waitToRetry(ctx context.Context, d time.Duration) bool {
 	timer := time.NewTimer(d)
 	defer timer.Stop()
@@ -106,8 +109,8 @@ func (s *Service) waitToRetry(ctx context.Context, d time.Duration) bool {
 	return false
 }
 
-// send sends a letter and waits for the mail server's response, until ctx ends. The delivery continues after that: a mail server that
-// takes minutes may still accept it.
+// send sends an email and waits for the mail server's response or until ctx is done. Delivery continues after ctx is
+// done, because a slow mail server may still accept the email minutes later.
 func (s *Service) send(ctx context.Context, msg mail.Message) error {
 	if s.deps.Mail == nil {
 		s.deps.Metrics.emails.WithLabelValues(emailFailed).Inc()
@@ -130,7 +133,7 @@ func (s *Service) send(ctx context.Context, msg mail.Message) error {
 	}
 }
 
-// deliver makes one try.
+// deliver makes a single attempt to send msg.
 func (s *Service) deliver(ctx context.Context, msg mail.Message) error {
 	if err := s.deps.Mail(ctx, msg); err != nil {
 		s.deps.Metrics.emails.WithLabelValues(emailFailed).Inc()
@@ -140,8 +143,8 @@ func (s *Service) deliver(ctx context.Context, msg mail.Message) error {
 	return nil
 }
 
-// Wait is for a stopping node. It returns when all letters are sent, after a few seconds at most, or when ctx ends. A person whose code
-// was not sent by then has to request another one.
+// Wait cancels retries and waits until pending emails are sent, drainTimeout passes, or ctx is done. It is called when
+// the node stops. Users whose codes were not sent by then must request new ones.
 func (s *Service) Wait(ctx context.Context) {
 	s.queue.stop()
 	ctx, cancel := context.WithTimeout(ctx, drainTimeout)

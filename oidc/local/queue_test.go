@@ -19,7 +19,7 @@ import (
 	"domicile/mail/mailtest"
 )
 
-// startMailServer lets codes go by a real mail server.
+// startMailServer starts an SMTP server on loopback and makes the service send its emails there.
 func (h *harness) startMailServer(sink *mailtest.Sink) {
 	h.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
@@ -40,7 +40,7 @@ func (h *harness) requestAcmeCode(address string) (Cookie, error) {
 	return h.RequestEmailCode(h.Context(), EmailCodeRequest{Email: address, Organization: "acme"})
 }
 
-// A mail server that is busy, or wants us to come back, gets the code again; one that knows nobody of that name does not.
+// Delivery of a code is retried after a temporary SMTP error, but not if the recipient is unknown.
 func TestCodeEmail_retriesTemporaryFailures(t *testing.T) {
 	h := newHarness(t)
 	var attempts, unknown atomic.Int64
@@ -73,7 +73,7 @@ func TestCodeEmail_retriesTemporaryFailures(t *testing.T) {
 	}
 }
 
-// A code is mailed again as long as it works, and no longer; a node that stops does not wait for that.
+// Delivery is retried until the code expires. A stopping node does not wait for retries.
 func TestCodeEmail_retriesUntilCodeExpires(t *testing.T) {
 	for name, tc := range map[string]struct {
 		stop    bool
@@ -102,7 +102,8 @@ func TestCodeEmail_retriesUntilCodeExpires(t *testing.T) {
 	}
 }
 
-// Where no code can be mailed, the answer says so for known and unknown addresses alike, and no address's allowance is used up.
+// If no email can be sent, known and unknown addresses get the same refusal, and the request does not count toward the
+// address's email limit.
 func TestCode_queueFull(t *testing.T) {
 	h := newHarness(t)
 	h.queue.slots = make(chan struct{}, 2)
@@ -138,7 +139,8 @@ func TestCode_queueFull(t *testing.T) {
 	wantAllRefused("without a mail server")
 }
 
-// A mail server that looks at a set-up mail for longer than a request lasts is not cut off, and its caller hears how it is.
+// If the mail server takes longer than the request's deadline to accept an enrollment email, the caller gets an
+// explanation and delivery continues.
 func TestMailSetup_slowMailServer(t *testing.T) {
 	h := newHarness(t)
 	unblock := make(chan struct{})

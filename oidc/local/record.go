@@ -7,14 +7,14 @@ import (
 	"domicile/fsm/state"
 )
 
-// Reasons that appear only in logs: the page is the same as for a successful step.
+// These reasons appear only in logs. The user sees the same page as after a successful step.
 const (
 	ReasonRecoveryWrong Reason = "recovery_wrong"
-	ReasonEmailLimited  Reason = "mail_limited" // the address has reached its limit of mails
+	ReasonEmailLimited  Reason = "mail_limited" // the address has reached its email limit
 )
 
-// recordFailure adds a failed step to an organization's sign-in log, if the organization knows the address. Unknown addresses leave no
-// entry; the time differs only by adding a row in memory.
+// recordFailure adds a failed step to an organization's sign-in log if the address has an account there. Unknown
+// addresses leave no entry. The only timing difference between the two cases is adding a row in memory.
 func (s *Service) recordFailure(ctx context.Context, organization directory.OrganizationID, email string, refusal *Refusal, browser *Browser) {
 	if s.deps.Record == nil || refusal.Reason.Class() == ClassForm {
 		return

@@ -9,7 +9,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// captureFailures lets the services note failed tries, and returns those since its last call.
+// captureFailures captures the failed attempts that the service records. The returned function returns the entries that
+// were added since it was last called.
 func (h *harness) captureFailures() func() []string {
 	var rows []string
 	h.deps.Record = func(organization directory.OrganizationID, row directory.SignIn) {
@@ -31,7 +32,7 @@ func (h *harness) captureFailures() func() []string {
 	}
 }
 
-// Failures of a known address are in its organization's sign-in log; outsiders leave no entry, whatever they type.
+// Failed attempts for a known address appear in its organization's sign-in log. Unknown addresses never leave an entry.
 func TestSignInLog_recordsFailuresOfKnownAddresses(t *testing.T) {
 	h, key := newHarness(t), newAuthenticator()
 	codes := h.enroll(breakGlassAddress, key).Recovery

@@ -9,15 +9,15 @@ import (
 	"domicile/internal/seal"
 )
 
-// A recovery code is 100 random bits as 20 letters and digits of base32 (RFC 4648 §6), in four groups. Such a code cannot be guessed,
-// so a plain hash of it is enough, as for all our tokens.
+// A recovery code is 100 random bits, written as 20 base32 characters (RFC 4648 §6) in four groups. Such a code cannot
+// be guessed, so an unsalted hash is sufficient to store it, as for all other tokens.
 const (
 	recoveryBytes = 13 // a little more than 100 bits
 	recoveryChars = 20
 	recoveryGroup = 5
 )
 
-// newRecoveryCodes makes a set of recovery codes and their hashes.
+// newRecoveryCodes generates a set of recovery codes and returns them with their hashes.
 func newRecoveryCodes() ([]seal.Secret, []directory.Hash) {
 	codes := make([]seal.Secret, directory.MaxRecoveryCodes)
 	hashes := make([]directory.Hash, len(codes))
@@ -35,10 +35,11 @@ func newRecoveryCodes() ([]seal.Secret, []directory.Hash) {
 
 func recoveryHash(code string) directory.Hash { return seal.HashToken("recovery code " + code) }
 
-// lookalikeReplacer are digits that base32 does not have, and the letters that were meant.
+// lookalikeReplacer replaces digits that are not in the base32 alphabet with the letters that they resemble.
 var lookalikeReplacer = strings.NewReplacer("0", "O", "1", "I", "8", "B")
 
-// normalizeRecoveryCode reads a recovery code as a person types it; empty if it cannot be one.
+// normalizeRecoveryCode returns the canonical form of a recovery code that a user entered, or "" if the input is
+// malformed.
 func normalizeRecoveryCode(input string) string {
 	code := lookalikeReplacer.Replace(strings.ToUpper(stripSeparators(input)))
 	if len(code) != recoveryChars || strings.Trim(code, "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567") != "" {
@@ -47,16 +48,17 @@ func normalizeRecoveryCode(input string) string {
 	return code
 }
 
-// emailCodeDigits is the length of a code that is mailed.
+// emailCodeDigits is the length of an emailed code.
 const emailCodeDigits = 8
 
-// newEmailCode makes a code of eight digits. The modulo bias (2^64 is not a multiple of 10^8) is at most 2^-37.
+// newEmailCode generates a random eight-digit code. The modulo bias (2^64 is not a multiple of 10^8) is at most 2^-37.
 func newEmailCode() string {
 	random := seal.NewRequestID()
 	return fmt.Sprintf("%0*d", emailCodeDigits, binary.BigEndian.Uint64(random[:8])%100_000_000)
 }
 
-// normalizeEmailCode reads a code as a person types it; empty if it cannot be one.
+// normalizeEmailCode returns the canonical form of an emailed code that a user entered, or "" if the input is
+// malformed.
 func normalizeEmailCode(input string) string {
 	code := stripSeparators(input)
 	if len(code) != emailCodeDigits || strings.Trim(code, "0123456789") != "" {
@@ -65,7 +67,7 @@ func normalizeEmailCode(input string) string {
 	return code
 }
 
-// stripSeparators removes the separators that people type between groups.
+// stripSeparators removes the white space and hyphens that users type between groups of characters.
 func stripSeparators(input string) string {
 	return strings.Map(func(r rune) rune {
 		if r == ' ' || r == '-' || r == '\u00a0' || r == '\t' || r == '\n' || r == '\r' {

@@ -8,70 +8,71 @@ import (
 	"domicile/internal/seal"
 )
 
-// Reason says precisely why something was refused: a code for logs and metric labels, never for the page.
+// Reason is the exact cause of a refusal. It is used in logs and metric labels, and is never displayed to the user who
+// is signing in.
 type Reason string
 
-// The reasons.
+// Reasons for a refusal.
 const (
 	ReasonForm             Reason = "form_malformed" // an invalid address, or a code in the wrong format
 	ReasonChallengeMissing Reason = "challenge_missing"
 	ReasonChallengeInvalid Reason = "challenge_invalid"
 	ReasonChallengeExpired Reason = "challenge_expired"
 	ReasonReplayed         Reason = "replayed"
-	ReasonTooManyAttempts  Reason = "too_many_tries" // of one challenge; a new one can be started. Looks like a wrong code
+	ReasonTooManyAttempts  Reason = "too_many_tries" // for one challenge; displayed as a wrong code, and the user can start over
 	ReasonCodeWrong        Reason = "code_wrong"
 	ReasonPasskey          Reason = "passkey_refused"
 	ReasonPasskeyUnknown   Reason = "passkey_unknown"
 	ReasonPasskeyCloned    Reason = "passkey_cloned"
-	ReasonNotAllowed       Reason = "not_allowed" // the address may not, or no longer, sign in here
+	ReasonNotAllowed       Reason = "not_allowed" // the address is not, or is no longer, allowed to sign in locally
 	ReasonSuspended        Reason = "suspended"
-	ReasonLink             Reason = "setup_link" // of another region, expired or used
+	ReasonLink             Reason = "setup_link" // the enrollment link is expired, used or from another region
 	ReasonNotFresh         Reason = "not_fresh"
-	ReasonNotLocal         Reason = "not_local"        // the session is from an identity provider, or is break-glass
-	ReasonTooManyPasskeys  Reason = "full"             // the limit of passkeys is reached
-	ReasonEmailUnavailable Reason = "mail_unavailable" // no mail server, or too many letters wait for it
-	ReasonAddressTaken     Reason = "address_taken"    // by somebody else of the organization
-	ReasonNoCredentials    Reason = "no_credentials"   // to sign in with at another address
-	ReasonTooManyChanges   Reason = "too_many_changes" // of the root user's address
-	ReasonTooManyEmails    Reason = "too_many_mails"   // to addresses that the root user wants to have
-	ReasonUndoLink         Reason = "take_back_link"   // of another region, expired, used, or superseded
+	ReasonNotLocal         Reason = "not_local"        // a break-glass session, or a session from an identity provider
+	ReasonTooManyPasskeys  Reason = "full"             // the account has the maximum number of passkeys
+	ReasonEmailUnavailable Reason = "mail_unavailable" // no mail server is configured, or the queue is full
+	ReasonAddressTaken     Reason = "address_taken"    // another account in the organization has the address
+	ReasonNoCredentials    Reason = "no_credentials"   // the root user would have no credentials to sign in with
+	ReasonTooManyChanges   Reason = "too_many_changes" // the root user's address was changed too often
+	ReasonTooManyEmails    Reason = "too_many_mails"   // too many codes were sent to confirm a new root address
+	ReasonUndoLink         Reason = "take_back_link"   // the undo link is expired, used, superseded or from another region
 	ReasonUnavailable      Reason = "unavailable"
 	ReasonInternal         Reason = "internal"
 )
 
-// Class groups reasons by what the person is told.
+// Class groups the reasons for which the user sees the same message.
 type Class uint8
 
 const (
-	// ClassInternal is a fault of ours.
+	// ClassInternal indicates an internal server error.
 	ClassInternal Class = iota
-	// ClassForm is a form that must be filled in again.
+	// ClassForm indicates invalid form input.
 	ClassForm
-	// ClassExpired is a sign-in that cannot be finished and has to be started again.
+	// ClassExpired indicates that the sign-in cannot be completed and must be restarted.
 	ClassExpired
-	// ClassWrongCode is a wrong code, or one that is entered after too many attempts.
+	// ClassWrongCode indicates an incorrect code, or a code that was entered after too many attempts.
 	ClassWrongCode
-	// ClassRefused is a means of signing in that is not accepted.
+	// ClassRefused indicates that the passkey or sign-in method was not accepted.
 	ClassRefused
-	// ClassSuspended is an organization that is suspended.
+	// ClassSuspended indicates that the organization is suspended.
 	ClassSuspended
-	// ClassLink is a link of a mail that no longer works.
+	// ClassLink indicates that an enrollment link is no longer valid.
 	ClassLink
-	// ClassNotFresh is a session that is too old for what was asked.
+	// ClassNotFresh indicates that the session is too old for the requested change.
 	ClassNotFresh
-	// ClassNotLocal is a session that has nothing to manage here.
+	// ClassNotLocal indicates that the session has no local credentials to manage.
 	ClassNotLocal
-	// ClassEmail is a code that cannot be mailed now, for known and unknown people alike.
+	// ClassEmail indicates that no code can be sent at this time. It applies to known and unknown addresses alike.
 	ClassEmail
-	// ClassAddress is an address that the root user cannot have, or not now.
+	// ClassAddress indicates that the root user cannot change to the requested address at this time.
 	ClassAddress
-	// ClassUndoLink is a link that can no longer undo a change of the root user's address.
+	// ClassUndoLink indicates that a link to undo a change of the root user's address is no longer valid.
 	ClassUndoLink
-	// ClassUnavailable is a temporary failure of this region.
+	// ClassUnavailable indicates a temporary failure of this region.
 	ClassUnavailable
 )
 
-// classes has a row per reason.
+// classes maps each reason to its class.
 var classes = map[Reason]Class{
 	ReasonForm:             ClassForm,
 	ReasonTooManyPasskeys:  ClassForm,
@@ -99,14 +100,14 @@ var classes = map[Reason]Class{
 	ReasonInternal:         ClassInternal,
 }
 
-// Class returns the group of a reason.
+// Class returns the class that r belongs to.
 func (r Reason) Class() Class { return classes[r] }
 
-// Refusal is why something was not done. It names no person and quotes nothing that came from outside.
+// Refusal is the error for a refused request. Its message contains no personal data and no external input.
 type Refusal struct {
 	Reason    Reason
-	Reference string // eight letters and digits that the person can read out; the log line has the same
-	Err       error  // the cause, for errors.Is; never shown, never logged
+	Reference string // eight letters and digits that the user can quote to find the log entry
+	Err       error  // underlying error, for errors.Is; never displayed or logged
 }
 
 // Error returns the reason and the reference.
@@ -117,12 +118,12 @@ func (r *Refusal) Error() string {
 // Unwrap returns the cause.
 func (r *Refusal) Unwrap() error { return r.Err }
 
-// refuse makes a refusal with a new reference.
+// refuse returns a Refusal with a new reference.
 func refuse(reason Reason, cause error) *Refusal {
 	return &Refusal{Reason: reason, Reference: strings.ToUpper(seal.NewID()[:8]), Err: cause}
 }
 
-// ledgerReason maps the ledger's refusal of a session or of credentials to a reason.
+// ledgerReason returns the Reason for an error from a command that opens a session or changes credentials.
 func ledgerReason(err error) Reason {
 	if dirErr, ok := errors.AsType[*directory.Error](err); ok && dirErr.Field == "suspended" {
 		return ReasonSuspended
@@ -137,7 +138,7 @@ func ledgerReason(err error) Reason {
 	case directory.KindTooLarge:
 		return ReasonTooManyPasskeys
 	case directory.KindConflict:
-		return ReasonPasskey // registered already
+		return ReasonPasskey // the passkey is already registered
 	case directory.KindUnavailable, directory.KindExpired:
 		return ReasonUnavailable
 	default:

@@ -21,40 +21,42 @@ import (
 	"domicile/mail"
 )
 
-// Deps is what a Service needs. Proposer, Viewer, Keyring, Identity, Region and SessionPrefix are required.
+// Deps holds the dependencies of a Service. Proposer, Viewer, Keyring, Identity, Region and SessionPrefix are required.
 type Deps struct {
 	Proposer      command.Proposer
 	Viewer        state.Viewer
 	Keyring       *seal.Keyring
-	Identity      state.Identity   // region and cluster: bound into all that is sealed
-	Region        directory.Region // LoginURL's origin is where passkeys work
-	SessionPrefix string           // what session cookies of this region begin with
+	Identity      state.Identity   // region and cluster, to which all sealed values are bound
+	Region        directory.Region // the origin of LoginURL is the WebAuthn origin
+	SessionPrefix string           // prefix of this region's session tokens
 
-	// Mail sends an e-mail, which may take minutes. KindInvalid and KindForbidden are permanent errors; after others a code is
-	// sent again while it is still valid. nil: there is no mail server, and people who need an e-mail cannot sign in.
+	// Mail sends an email, which may take minutes. KindInvalid and KindForbidden errors are permanent. After any other
+	// error, a code is sent again while it is still valid. If Mail is nil, there is no mail server, and users who need
+	// an email cannot sign in.
 	Mail func(ctx context.Context, msg mail.Message) error
 
-	// Record puts a failed try into an organization's log of sign-ins, and does not wait for it. nil: logs and metrics only.
+	// Record adds a failed attempt to an organization's sign-in log without blocking. If Record is nil, failures appear
+	// only in logs and metrics.
 	Record func(organization directory.OrganizationID, row directory.SignIn)
 
-	Language *ui.Language // of mails that are not requested from a browser; nil = English
+	Language *ui.Language // for emails that were not requested from a browser; defaults to English
 
-	Now     func() time.Time // nil = time.Now
-	Logger  *slog.Logger     // nil = silent
-	Metrics *Metrics         // nil = measured, but not exported
-	Dev     bool             // plain-http development: no __Host- prefix
+	Now     func() time.Time // defaults to time.Now
+	Logger  *slog.Logger     // if nil, nothing is logged
+	Metrics *Metrics         // if nil, metrics are collected but not exported
+	Dev     bool             // development over plain HTTP: cookies have no __Host- prefix
 }
 
-// Service signs people in without an identity provider. Safe for concurrent use.
+// Service signs users in without an identity provider. It is safe for concurrent use.
 type Service struct {
 	deps         Deps
-	origin       string // of the sign-in page
+	origin       string // origin of the sign-in page
 	box          *seal.Box
-	relyingParty *webauthn.WebAuthn // nil where the sign-in page has no domain
+	relyingParty *webauthn.WebAuthn // nil if the sign-in page's host is an IP address
 	queue        *emailQueue
 }
 
-// New makes a Service.
+// New returns a Service. It returns an error if deps.Region.LoginURL is not an absolute URL.
 func New(deps Deps) (*Service, error) {
 	if deps.Now == nil {
 		deps.Now = time.Now
@@ -86,7 +88,8 @@ func New(deps Deps) (*Service, error) {
 	return s, nil
 }
 
-// isIPAddress reports whether a host is an IP address: passkeys belong to a domain (Web Authentication §5.1.3).
+// isIPAddress reports whether host is an IP address. A WebAuthn relying party ID must be a domain name (WebAuthn
+// §5.1.3).
 func isIPAddress(host string) bool {
 	_, err := netip.ParseAddr(host)
 	return err == nil
@@ -94,8 +97,8 @@ func isIPAddress(host string) bool {
 
 func (s *Service) now() directory.Time { return directory.Time(s.deps.Now().UnixMicro()) }
 
-// confirmedView returns a view with every write that any node has acknowledged: the first step of a sign-in may have been taken on
-// another node. A node that is cut off must return an error.
+// confirmedView returns a view that includes every acknowledged write, because another node may have handled the first
+// step of the sign-in. It fails if this node is partitioned from the cluster.
 func (s *Service) confirmedView(ctx context.Context) (*state.View, *Refusal) {
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
@@ -104,7 +107,7 @@ func (s *Service) confirmedView(ctx context.Context) (*state.View, *Refusal) {
 	return view, nil
 }
 
-// propose puts a command through the log.
+// propose submits a command to the ledger. It returns an error if the proposal fails or the ledger rejects the command.
 func (s *Service) propose(ctx context.Context, org directory.OrganizationID, actor string, p command.Payload) (command.Result, error) {
 	result, err := s.deps.Proposer.Propose(ctx, command.Command{Organization: org, Actor: actor, Payload: p})
 	if err == nil {
@@ -113,13 +116,13 @@ func (s *Service) propose(ctx context.Context, org directory.OrganizationID, act
 	return result, err
 }
 
-// Browser is what is known of the browser that a request came from.
+// Browser describes the browser that sent a request.
 type Browser struct {
 	Cookies []*http.Cookie
-	Agent   string // family of the browser, such as "Firefox on Linux"
-	Address string // from where
+	Agent   string // browser family and platform, such as "Firefox on Linux"
+	Address string // client IP address
 
-	Language *ui.Language // of its pages; nil: the default language of mails
+	Language *ui.Language // the browser's language; if nil, Deps.Language is used
 }
 
 func (b *Browser) cookie(name string) (string, bool) {

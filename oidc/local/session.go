@@ -10,16 +10,16 @@ import (
 	"domicile/internal/seal"
 )
 
-// SignedIn is a finished sign-in.
+// SignedIn is the result of a successful sign-in.
 type SignedIn struct {
-	Token        seal.Secret   // for the session cookie
-	MaxAge       time.Duration // of that cookie
+	Token        seal.Secret   // value of the session cookie
+	MaxAge       time.Duration // lifetime of the session cookie
 	Organization directory.OrganizationID
 	ClearCookie  string // name of a cookie to delete
-	BreakGlass   bool   // a break-glass session: only for the settings of connections
+	BreakGlass   bool   // whether this is a break-glass session, which is limited to connection settings
 }
 
-// authProof holds what opens a session, besides the challenge.
+// authProof describes the credentials that a user presented in a sign-in, other than the challenge.
 type authProof struct {
 	recovery  directory.Hash
 	passkey   string
@@ -27,8 +27,8 @@ type authProof struct {
 	methods   []string // amr (RFC 8176)
 }
 
-// The authentication methods of each kind of sign-in. It is unknown whether a passkey's key is in hardware, so it counts as proof of
-// possession.
+// The amr values for each kind of sign-in. It is unknown whether a passkey is hardware-backed, so a passkey is reported
+// as proof of possession ("pop").
 var (
 	methodsPasskey        = []string{"pop", "user", "mfa"}
 	methodsPasskeyAndCode = []string{"pop", "user", "otp", "mfa"}
@@ -36,7 +36,8 @@ var (
 	methodsCode           = []string{"otp"}
 )
 
-// openSession writes the one command that consumes the challenge and what was used, and opens the session.
+// openSession opens a session with a single command, which also consumes the challenge and records the use of the
+// recovery code or passkey.
 func (s *Service) openSession(ctx context.Context, acct *account, c *challenge, browser *Browser, proof authProof) (*SignedIn, *Refusal) {
 	policy := acct.organization.SignIn
 	lifetime, idle := policy.Lifetime(), policy.SessionIdle

@@ -14,18 +14,19 @@ import (
 const (
 	enrollmentLifetime   = 24 * time.Hour
 	enrollmentLinkFormat = 1
-	enrollmentLinkLabel  = "set-up link" // what links are sealed under
+	enrollmentLinkLabel  = "set-up link" // associated data for sealing enrollment links
 	maxLinkBytes         = 2 << 10
-	// EnrollmentPath is where set-up links lead; the token follows.
+	// EnrollmentPath is the path prefix of enrollment links. The token is appended to it.
 	EnrollmentPath = "/login/setup/"
-	// InvitedPath is where people sign in who were invited.
+	// InvitedPath is the path of the sign-in page for invited users.
 	InvitedPath = "/login/local"
-	// EmergencyPath is where recovery codes are used.
+	// EmergencyPath is the path of the break-glass sign-in page, which accepts recovery codes.
 	EmergencyPath = "/login/emergency"
 )
 
-// link is the sealed content of a setup link: permission to set up the sign-in of one address of one organization. The ledger knows the
-// newest links of each address, until one is used or the address's credentials change.
+// link is the sealed content of an enrollment link. It authorizes the enrollment of credentials for one email address
+// in one organization. The ledger stores the hashes of an address's most recent links until one is used or the
+// address's credentials change.
 type link struct {
 	Format       int                      `json:"v"`
 	Organization directory.OrganizationID `json:"org"`
@@ -33,31 +34,35 @@ type link struct {
 	ID           string                   `json:"id"`
 }
 
-// hash is what the ledger knows of the link.
+// hash returns the value that the ledger stores for the link.
 func (l *link) hash() directory.Hash { return seal.HashToken("set-up link " + l.ID) }
 
-// OrganizationOf returns the organization of a mailed link's token, even an expired one; empty if the token is not ours.
+// OrganizationOf returns the organization that the token of an enrollment or undo link belongs to, even if the link has
+// expired. It returns "" if this region did not issue the token.
 func (s *Service) OrganizationOf(token string) directory.OrganizationID {
-	var l link // a undoLink names it in the same way
+	var l link // an undoLink has the same JSON field for the organization
 	if s.box.OpenJSON(token, maxLinkBytes, []byte(enrollmentLinkLabel), &l) != nil && s.box.OpenJSON(token, maxLinkBytes, []byte(undoLinkLabel), &l) != nil {
 		return ""
 	}
 	return l.Organization
 }
 
-// ErrTooManyEmails is five set-up mails to one address in a quarter of an hour.
+// ErrTooManyEmails is returned when an address has already been sent five enrollment emails within 15 minutes.
 var ErrTooManyEmails error = &directory.Error{
 	Kind: directory.KindTooLarge, Field: "email", Detail: "this address got many mails just now; wait a quarter of an hour", RetryAfter: 15 * time.Minute,
 }
 
-// Operations lists the API operations that the service runs.
+// Operations returns the API operations that the service implements.
 func (s *Service) Operations() []api.Handler {
 	return []api.Handler{api.Bind(api.Do.MailSetup, s.MailSetup)}
 }
 
-// MailSetup mails an address of an organization the link to set up passkeys and recovery codes. An invited person who must use the
-// identity provider gets its sign-in link instead. The error is a *directory.Error: KindNotFound (no such organization), KindInvalid
-// (the address may not sign in here), KindUnavailable (no leader, no mail server, or it did not accept the letter); or ErrTooManyEmails.
+// MailSetup emails an enrollment link for passkeys and recovery codes to an address in an organization. An invited user
+// who must use the identity provider receives the organization's sign-in link instead.
+//
+// It returns ErrTooManyEmails if the address has reached its limit. Other errors are a *directory.Error with
+// KindNotFound if the organization does not exist, KindInvalid if the address cannot sign in locally, or
+// KindUnavailable if there is no leader, no mail server is configured, or the mail server did not accept the email.
 func (s *Service) MailSetup(ctx context.Context, call api.Call, in api.SetupMail) (none api.None, err error) {
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
@@ -98,8 +103,8 @@ func (s *Service) MailSetup(ctx context.Context, call api.Call, in api.SetupMail
 	return none, s.sendRetryable(ctx, s.enrollmentEmail(&acct, s.origin+EnrollmentPath+token))
 }
 
-// userHandle returns the user handle of an address's credentials, or a new one. It contains no personal data (Web Authentication
-// §14.6.1).
+// userHandle returns the WebAuthn user handle of an address's credentials, or generates one if the address has no
+// credentials. The handle contains no personal data (WebAuthn §14.6.1).
 func userHandle(o *state.Organization, email string) string {
 	if credentials, ok := o.Credentials(email); ok {
 		return credentials.Handle
@@ -107,14 +112,14 @@ func userHandle(o *state.Organization, email string) string {
 	return seal.RandomText(32)
 }
 
-// enrollment is a set-up link that was followed.
+// enrollment is a validated enrollment link together with its account.
 type enrollment struct {
 	link
 	organization *state.Organization
 	account      account
 }
 
-// openEnrollmentLink opens a set-up link, if it still works.
+// openEnrollmentLink decrypts the token of an enrollment link and checks that the link is still valid.
 func (s *Service) openEnrollmentLink(ctx context.Context, token string) (*enrollment, *Refusal) {
 	var l link
 	if err := s.box.OpenJSON(token, maxLinkBytes, []byte(enrollmentLinkLabel), &l); err != nil || l.Format != enrollmentLinkFormat {
@@ -142,25 +147,25 @@ func (s *Service) openEnrollmentLink(ctx context.Context, token string) (*enroll
 	return &enrollment{l, o, acct}, nil
 }
 
-// rotateLink uses up the link and continues with a new one.
+// rotateLink gives the link a new ID. It returns the command fields that consume the old link and register the new one.
 func (e *enrollment) rotateLink() command.Setup {
 	used := e.hash()
 	e.ID = seal.NewID()
 	return command.Setup{Link: used, Next: e.hash()}
 }
 
-// EnrollmentPage is what the set-up page shows.
+// EnrollmentPage holds the data for the enrollment page.
 type EnrollmentPage struct {
-	Prompt          Prompt // empty without Passkeys
-	Organization    string // its name
+	Prompt          Prompt // empty if passkeys are not supported
+	Organization    string // organization name
 	Email           string
-	Passkeys        int  // that the address has already
-	CanHaveCodes    bool // the address can have recovery codes
-	AllowsEmailCode bool // a mailed code is enough, see SetupMail
+	Passkeys        int  // number of passkeys that are already registered
+	CanHaveCodes    bool // whether the account can have recovery codes
+	AllowsEmailCode bool // whether an emailed code is enough to sign in; see SkipEnrollment
 }
 
-// BeginEnrollment opens the page of a set-up link. Following the link changes nothing, because mail filters follow links too. The
-// error is a *Refusal.
+// BeginEnrollment returns the page for an enrollment link. It does not consume the link, because email scanners follow
+// links too. Any error is a *Refusal.
 func (s *Service) BeginEnrollment(ctx context.Context, token string) (EnrollmentPage, error) {
 	e, refusal := s.openEnrollmentLink(ctx, token)
 	if refusal != nil {
@@ -174,18 +179,18 @@ func (s *Service) BeginEnrollment(ctx context.Context, token string) (Enrollment
 	return page, s.logRefusal(ctx, "set up", refusal)
 }
 
-// EnrollResult is what a set-up step made.
+// EnrollResult describes newly created credentials.
 type EnrollResult struct {
-	Email       string        // whose it is
-	Passkey     string        // its name; empty: none was made
-	Recovery    []seal.Secret // new recovery codes, to be shown once; none were made if it is empty
-	RecoveryURL string        // address at which those are used
-	NextToken   string        // token of a link to go on with
+	Email       string        // address of the account
+	Passkey     string        // name of the new passkey; empty if none was registered
+	Recovery    []seal.Secret // new recovery codes, if any; they can be displayed only once
+	RecoveryURL string        // page that accepts the recovery codes
+	NextToken   string        // token of the enrollment link for the next step
 	ClearCookie string        // name of a cookie to delete
 }
 
-// EnrollPasskey adds a passkey by a set-up link. Somebody who can have recovery codes and has none gets them with it, because a
-// passkey can be lost. The error is a *Refusal.
+// EnrollPasskey registers a passkey using an enrollment link. Because a passkey can be lost, it also generates recovery
+// codes if the account can have them and has none. Any error is a *Refusal.
 func (s *Service) EnrollPasskey(ctx context.Context, token string, browser Browser, reg Registration) (EnrollResult, error) {
 	result, refusal := s.enrollPasskey(ctx, token, &browser, reg)
 	return result, s.logRefusal(ctx, "set up", refusal)
@@ -217,7 +222,7 @@ func (s *Service) enrollPasskey(ctx context.Context, token string, browser *Brow
 	return s.addNextLink(e, result)
 }
 
-// EnrollRecoveryCodes replaces the recovery codes by a set-up link. The error is a *Refusal.
+// EnrollRecoveryCodes replaces an account's recovery codes using an enrollment link. Any error is a *Refusal.
 func (s *Service) EnrollRecoveryCodes(ctx context.Context, token string) (EnrollResult, error) {
 	result, refusal := s.enrollRecoveryCodes(ctx, token)
 	return result, s.logRefusal(ctx, "set up", refusal)
@@ -240,8 +245,8 @@ func (s *Service) enrollRecoveryCodes(ctx context.Context, token string) (Enroll
 	return s.addNextLink(e, result)
 }
 
-// SkipEnrollment continues without a passkey: it sends a code to an invited person, who can sign in with that alone. The link
-// remains valid. The error is a *Refusal.
+// SkipEnrollment emails a sign-in code to an invited user who chooses not to register a passkey. The enrollment link
+// remains valid. Any error is a *Refusal.
 func (s *Service) SkipEnrollment(ctx context.Context, token, network string, browser Browser) (Cookie, error) {
 	cookie, refusal := s.skipEnrollment(ctx, token, network, &browser)
 	return cookie, s.recordStep(ctx, "mail", outcomeNext, refusal)
@@ -259,7 +264,7 @@ func (s *Service) skipEnrollment(ctx context.Context, token, network string, bro
 	return s.issueCode(ctx, &c, &e.account, browser, network)
 }
 
-// addNextLink returns the link for the next step: the one that was followed is used up.
+// addNextLink adds the link token for the next step to result, because the current link has been consumed.
 func (s *Service) addNextLink(e *enrollment, result EnrollResult) (EnrollResult, *Refusal) {
 	token, err := s.box.SealJSON(&e.link, []byte(enrollmentLinkLabel))
 	if err != nil {
@@ -269,7 +274,8 @@ func (s *Service) addNextLink(e *enrollment, result EnrollResult) (EnrollResult,
 	return result, nil
 }
 
-// linkReason is ledgerReason for a request by a link, which may have been used meanwhile.
+// linkReason is like ledgerReason, but for a request that uses an enrollment link. A concurrent request may have
+// consumed the link.
 func linkReason(err error) Reason {
 	if directory.KindOf(err) == directory.KindStale {
 		return ReasonLink
@@ -277,7 +283,7 @@ func linkReason(err error) Reason {
 	return ledgerReason(err)
 }
 
-// replaceRecoveryCodes replaces recovery codes by new ones and returns those.
+// replaceRecoveryCodes generates new recovery codes, stores their hashes with put, and returns the codes.
 func (s *Service) replaceRecoveryCodes(ctx context.Context, actor string, org directory.OrganizationID, put *command.PutRecovery) (EnrollResult, error) {
 	codes, hashes := newRecoveryCodes()
 	put.Hashes = hashes

@@ -29,7 +29,7 @@ func TestEnrollment_linkWorksOnce(t *testing.T) {
 	_, err = h.BeginEnrollment(t.Context(), token)
 	h.wantRefusal(err, ReasonLink)
 
-	// Going on: a passkey besides, which leaves the codes as they are.
+	// Continue with the next link and add a passkey, which leaves the recovery codes unchanged.
 	page, err = h.BeginEnrollment(t.Context(), result.NextToken)
 	if err != nil {
 		t.Fatal(err)
@@ -46,7 +46,8 @@ func TestEnrollment_linkWorksOnce(t *testing.T) {
 	h.wantRefusal(err, ReasonLink)
 }
 
-// A link does not come to life again: neither when all that it made is gone, nor for somebody who gets the address next.
+// An invalid link never becomes valid again, even after the credentials that it created are deleted or another user
+// gets the address.
 func TestEnrollment_invalidLinksStayInvalid(t *testing.T) {
 	h := newHarness(t)
 	wantInvalid := func(token string) {
@@ -60,15 +61,15 @@ func TestEnrollment_invalidLinksStayInvalid(t *testing.T) {
 	first := h.enrollmentToken(rootAddress)
 	used := h.enrollmentToken(rootAddress)
 	if _, err := h.BeginEnrollment(t.Context(), oldest); err != nil {
-		t.Error(err) // mails may cross
+		t.Error(err) // older links stay valid, because emails may arrive out of order
 	}
 	last := h.enrollmentToken(rootAddress)
-	wantInvalid(oldest) // three work
+	wantInvalid(oldest) // only the three newest links are valid
 	if _, err := h.EnrollRecoveryCodes(t.Context(), used); err != nil {
 		t.Fatal(err)
 	}
 	wantInvalid(used)
-	wantInvalid(last) // what it was mailed for has been done
+	wantInvalid(last) // using one link invalidates the others
 	h.MustApply(acme, &command.DeleteCredentials{Email: rootAddress})
 	wantInvalid(used)
 	wantInvalid(first)
@@ -87,7 +88,7 @@ func TestEnrollment_invalidLinksStayInvalid(t *testing.T) {
 	wantInvalid(unused)
 }
 
-// However often a link is posted at once, it counts once.
+// Only one of several concurrent requests with the same link succeeds.
 func TestEnrollment_concurrentRequests(t *testing.T) {
 	h := newHarness(t)
 	for _, address := range []string{rootAddress, guestAddress} {
@@ -158,11 +159,11 @@ func TestEnrollment_rejectsInvalidInput(t *testing.T) {
 		key.Origin, key.Domain, key.Unverified = tamper()
 		add(newBrowser(page.Prompt.Cookie), key, ReasonPasskey)
 	}
-	// Somebody who is on the list no more cannot go on.
+	// An address that was removed from the break-glass list cannot continue.
 	h.updateAcme(func(f *command.OrganizationFields) { f.BreakGlass = nil })
 	_, err = h.BeginEnrollment(t.Context(), token)
 	h.wantRefusal(err, ReasonLink)
-	// An invited person has no recovery codes.
+	// An invited user cannot have recovery codes.
 	_, err = h.EnrollRecoveryCodes(t.Context(), h.enrollmentToken(guestAddress))
 	h.wantRefusal(err, ReasonNotAllowed)
 }
@@ -207,7 +208,7 @@ func TestMailSetup(t *testing.T) {
 	}
 }
 
-// caller signs in with a key and returns who that is.
+// caller returns the Caller for the session that a sign-in opened.
 func (h *harness) caller(result *SignedIn) Caller {
 	h.Helper()
 	session := h.session(result)
@@ -262,8 +263,8 @@ func TestCredentials_managedAfterRecentSignIn(t *testing.T) {
 	h.wantRefusal(err, ReasonNotFresh)
 }
 
-// Nobody manages what is not theirs: not through break glass, not through an identity provider, not after the root user's
-// address became another.
+// Users can manage only their own credentials. Access is refused for a break-glass session, for a session from an
+// identity provider, and for a session that predates a change of the root user's address.
 func TestCredentials_managedOnlyByTheirOwner(t *testing.T) {
 	h, breakGlass, key := newHarness(t), newAuthenticator(), newAuthenticator()
 	h.enroll(breakGlassAddress, breakGlass)
@@ -297,7 +298,7 @@ func TestCredentials_managedOnlyByTheirOwner(t *testing.T) {
 	_, err = h.ListCredentials(t.Context(), root)
 	h.wantRefusal(err, ReasonNotLocal)
 
-	// An invited person has passkeys, and no codes to renew.
+	// An invited user can have passkeys, but has no recovery codes to regenerate.
 	cookie, err := h.RequestEmailCode(t.Context(), EmailCodeRequest{Email: guestAddress, Organization: "acme"})
 	if err != nil {
 		t.Fatal(err)

@@ -8,10 +8,10 @@ import (
 	"domicile/fsm/state"
 )
 
-// maxEmail bounds an address, RFC 5321 §4.5.3.1.
+// maxEmail is the maximum length of an email address (RFC 5321 §4.5.3.1).
 const maxEmail = 254
 
-// normalizeEmail returns the comparison key of a typed address; empty if it is invalid.
+// normalizeEmail returns the case-folded form of an address that a user entered, or "" if the address is invalid.
 func normalizeEmail(input string) string {
 	email := directory.Fold(strings.TrimSpace(input))
 	if len(email) > maxEmail || directory.EmailDomain(email) == "" {
@@ -20,20 +20,20 @@ func normalizeEmail(input string) string {
 	return email
 }
 
-// account is an address that may sign in here.
+// account describes the root user, a break-glass address or an invited user of an organization.
 type account struct {
 	kind         directory.AccountKind
 	organization *directory.Organization
-	email        string               // folded
-	user         directory.ResourceID // that signs in; empty: the root user, whom the ledger has to make
-	name         string               // empty where only the address is known
+	email        string               // normalized
+	user         directory.ResourceID // the user who signs in; empty if the ledger has yet to create the root user
+	name         string               // empty if only the address is known
 
 	orgState   *state.Organization
-	invitation *directory.Invitation // nil: none, or it was accepted
+	invitation *directory.Invitation // nil if there is no pending invitation
 }
 
-// findLocalAccount returns the kind of account that a folded address has in an organization. The ledger checks this again when the session
-// opens.
+// findLocalAccount returns the account of a normalized address, and reports whether the account can sign in without the
+// identity provider. The ledger checks this again when the session opens.
 func findLocalAccount(o *state.Organization, email string) (account, bool) {
 	acct, ok := findAccount(o, email)
 	return acct, ok && !acct.mustUseProvider()
@@ -49,7 +49,7 @@ func CanSignIn(o *state.Organization, user *directory.User) bool {
 	return ok && acct.user == user.ID
 }
 
-// findAccount is findLocalAccount, but includes people who must use the identity provider.
+// findAccount is like findLocalAccount, but also returns users who must use the identity provider.
 func findAccount(o *state.Organization, email string) (account, bool) {
 	kind, user := o.AccountKind(email)
 	if kind == directory.AccountNone || kind == directory.AccountInvited && !user.Active {
@@ -67,12 +67,14 @@ func (a *account) mustUseProvider() bool {
 	return a.kind == directory.AccountInvited && a.orgState.RequiresSSO(a.email)
 }
 
-// usesRecoveryCodes reports whether recovery codes are of any use to the address: to an invited person a code by mail is enough.
+// usesRecoveryCodes reports whether the account can have recovery codes. Invited users do not need them, because they
+// can sign in with an emailed code alone.
 func (a *account) usesRecoveryCodes() bool {
 	return a.kind == directory.AccountRoot || a.kind == directory.AccountBreakGlass
 }
 
-// actor identifies the signer in the ledger, never by address. A break-glass signer is identified by the session.
+// actor returns the actor that identifies the account in the ledger. It never contains the email address. A break-glass
+// account is identified by its session.
 func (a *account) actor(session directory.SessionID) string {
 	if a.kind == directory.AccountBreakGlass {
 		return "break-glass:" + string(session)

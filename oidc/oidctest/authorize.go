@@ -12,7 +12,7 @@ import (
 
 const codeLifetime = 60 * time.Second
 
-// grant is what a code, and later an access token, stands for.
+// grant is the state behind an authorization code, and later behind the access token issued for it.
 type grant struct {
 	client      string
 	redirectURI string
@@ -25,7 +25,7 @@ type grant struct {
 	expires     time.Time
 }
 
-// authRequest is a checked authorization request.
+// authRequest is an authorization request with a valid client and redirect URI.
 type authRequest struct {
 	client      Client
 	redirectURI string
@@ -33,12 +33,12 @@ type authRequest struct {
 	mode        string // "query" or "form_post"
 	hint        string
 	prompts     []string
-	maxAge      time.Duration // negative: not asked
+	maxAge      time.Duration // negative if max_age was not set
 	query       url.Values
 }
 
-// parseAuthRequest returns an error text for a page when the client or the
-// redirect URI is wrong, since then nothing may be sent back.
+// parseAuthRequest parses an authorization request. If the client or the redirect URI is invalid, it returns a message
+// for an error page, because the browser must not be redirected in that case.
 func (p *Provider) parseAuthRequest(q url.Values) (authRequest, string) {
 	client, ok := p.client(q.Get("client_id"))
 	if !ok {
@@ -66,8 +66,7 @@ func (p *Provider) parseAuthRequest(q url.Values) (authRequest, string) {
 	return a, ""
 }
 
-// errorCode is the OAuth error code for a request that cannot succeed, "" if it
-// can.
+// errorCode returns the OAuth error code for an invalid request, or "" if the request is valid.
 func (a authRequest) errorCode() string {
 	switch {
 	case a.query.Get("response_type") != "code":
@@ -117,8 +116,7 @@ func (p *Provider) authorize(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// login receives the form of the login page; the authorization request is in
-// its query.
+// login handles the submitted login form. The authorization request is in the URL's query.
 func (p *Provider) login(w http.ResponseWriter, r *http.Request) {
 	r.Body = http.MaxBytesReader(w, r.Body, 64<<10)
 	if err := r.ParseForm(); err != nil {
@@ -171,7 +169,7 @@ func (p *Provider) sessionOf(r *http.Request) *session {
 	return p.sessions[c.Value]
 }
 
-// issueCode issues a code for the session and sends the browser back.
+// issueCode issues an authorization code for the session and redirects the browser to the client.
 func (p *Provider) issueCode(w http.ResponseWriter, a authRequest, s *session) {
 	code := newSecret()
 	p.mu.Lock()
@@ -194,7 +192,8 @@ func (p *Provider) issueCode(w http.ResponseWriter, a authRequest, s *session) {
 	p.sendAuthResponse(w, a, url.Values{"code": {code}})
 }
 
-// deleteExpired keeps a long-running demo small. The caller holds mu.
+// deleteExpired removes expired codes and access tokens so that a long-running demo does not leak memory. The caller
+// must hold mu.
 func (p *Provider) deleteExpired() {
 	now := p.now()
 	expired := func(_ string, g grant) bool { return now.After(g.expires) }
@@ -202,7 +201,7 @@ func (p *Provider) deleteExpired() {
 	maps.DeleteFunc(p.access, expired)
 }
 
-// sendAuthResponse sends parameters to the client, with state and iss (RFC 9207).
+// sendAuthResponse sends an authorization response to the client, adding state and iss (RFC 9207) to params.
 func (p *Provider) sendAuthResponse(w http.ResponseWriter, a authRequest, params url.Values) {
 	if a.state != "" {
 		params.Set("state", a.state)

@@ -14,24 +14,22 @@ import (
 	"strings"
 )
 
-// errTooManySteps means that the pages send the browser in circles.
+// errTooManySteps indicates a loop of redirects or forms.
 var errTooManySteps = errors.New("browser gave up after 30 steps")
 
 const maxSteps = 30
 
-// Browser is just enough of a browser to sign in: a cookie jar, redirects, and
-// forms. Like real ones it treats loopback as a secure origin, so Secure and
-// __Host- cookies work over plain HTTP there.
+// Browser is a minimal browser that can sign in. It stores cookies, follows redirects and submits forms. Like real
+// browsers, it treats loopback as a secure origin, so Secure and __Host- cookies work there over plain HTTP.
 type Browser struct {
-	// StopAt, if set, is asked before each request; true ends the walk with
-	// the answer before it, so that a test can tamper with a callback.
+	// StopAt, if set, is called before each request. If it returns true, SignIn stops and returns the previous
+	// response, so that a test can tamper with a callback.
 	StopAt func(*url.URL) bool
 
 	client *http.Client
 }
 
-// NewBrowser returns a browser without cookies. A nil transport is
-// http.DefaultTransport.
+// NewBrowser returns a browser with no cookies. If transport is nil, http.DefaultTransport is used.
 func NewBrowser(transport http.RoundTripper) *Browser {
 	jar, _ := cookiejar.New(nil) // never fails without a public suffix list
 	return &Browser{client: &http.Client{
@@ -41,7 +39,7 @@ func NewBrowser(transport http.RoundTripper) *Browser {
 	}}
 }
 
-// secureLoopback shows loopback URLs to the jar as https.
+// secureLoopback is a cookie jar that treats loopback URLs as HTTPS.
 type secureLoopback struct{ jar http.CookieJar }
 
 func (s secureLoopback) SetCookies(u *url.URL, cookies []*http.Cookie) {
@@ -64,15 +62,18 @@ func upgradeLoopbackURL(u *url.URL) *url.URL {
 // Cookies returns the cookies that the browser would send to a URL.
 func (b *Browser) Cookies(u *url.URL) []*http.Cookie { return b.client.Jar.Cookies(u) }
 
-// SetCookies plants cookies, as an attacker might.
+// SetCookies stores cookies for a URL directly, for example to simulate cookies planted by an attacker.
 func (b *Browser) SetCookies(u *url.URL, cookies []*http.Cookie) { b.client.Jar.SetCookies(u, cookies) }
 
-// Do sends one request with the browser's cookies and follows nothing.
+// Do sends a single request with the browser's cookies. It does not follow redirects.
 func (b *Browser) Do(req *http.Request) (*http.Response, error) { return bufferBody(b.client.Do(req)) }
 
-// SignIn opens startURL and continues like a person: it follows redirects, fills in the login form once, and submits a form_post
-// response, and a form at startURL that asks only for an e-mail address. It returns the first response that leads nowhere (its body is
-// in memory), and the URLs visited in order. A wrong password ends with the login page.
+// SignIn opens startURL and acts as a user would. It follows redirects, fills in the login form once, and submits
+// form_post responses. If the page at startURL has a form that asks only for an email address, it submits that form
+// too.
+//
+// It returns the final response, with its body buffered in memory, and the visited URLs in order. If the password is
+// wrong, the final response is the login page.
 func (b *Browser) SignIn(ctx context.Context, startURL, email, password string) (*http.Response, []string, error) {
 	step, err := newGetRequest(ctx, startURL)
 	if err != nil {
@@ -97,14 +98,14 @@ func (b *Browser) SignIn(ctx context.Context, startURL, email, password string) 
 	return last, w.visited, errTooManySteps
 }
 
-// signInFlow is one sign-in.
+// signInFlow holds the state of one call to SignIn.
 type signInFlow struct {
 	email, password string
 	visited         []string
-	filled          bool // the login form was submitted
+	filled          bool // whether the login form has been submitted
 }
 
-// next returns the request that an answer leads to, nil if none.
+// next returns the request that follows resp, or nil if the flow has ended.
 func (w *signInFlow) next(resp *http.Response, sent *http.Request) (*http.Request, error) {
 	if location := resp.Header.Get("Location"); location != "" && resp.StatusCode/100 == 3 {
 		return newRedirectRequest(resp.StatusCode, location, sent)
@@ -131,7 +132,8 @@ func (w *signInFlow) next(resp *http.Response, sent *http.Request) (*http.Reques
 	return form.newRequest(sent.Context(), sent.URL)
 }
 
-// newRedirectRequest keeps method and body for 307 and 308 only.
+// newRedirectRequest returns the request that follows a redirect. The method and body are preserved only for status 307
+// and 308.
 func newRedirectRequest(status int, location string, sent *http.Request) (*http.Request, error) {
 	target, err := sent.URL.Parse(location)
 	if err != nil {
@@ -161,7 +163,7 @@ func newGetRequest(ctx context.Context, rawURL string) (*http.Request, error) {
 	return req, nil
 }
 
-// bufferBody reads the body, so that the caller need not close it.
+// bufferBody reads the response body into memory so that the caller does not need to close it.
 func bufferBody(resp *http.Response, err error) (*http.Response, error) {
 	if err != nil {
 		return nil, err
@@ -175,7 +177,7 @@ func bufferBody(resp *http.Response, err error) (*http.Response, error) {
 	return resp, nil
 }
 
-// peekBody reads a buffered body and leaves it readable.
+// peekBody returns a buffered response body without consuming it.
 func peekBody(resp *http.Response) (string, error) {
 	body, err := io.ReadAll(resp.Body)
 	resp.Body = io.NopCloser(bytes.NewReader(body))
@@ -186,17 +188,17 @@ func peekBody(resp *http.Response) (string, error) {
 type webForm struct {
 	action    string
 	fields    url.Values
-	automatic bool // the page submits it by itself
+	automatic bool // whether a script on the page submits the form
 }
 
-// Regular expressions suffice for pages that templates of ours made.
+// Regular expressions are sufficient here, because all pages come from our own templates.
 var (
 	formTag   = regexp.MustCompile(`(?is)<form\b([^>]*)>(.*?)</form>`)
 	inputTag  = regexp.MustCompile(`(?is)<input\b([^>]*)>`)
 	attribute = regexp.MustCompile(`([\w-]+)\s*=\s*"([^"]*)"`)
 )
 
-// parseForm finds the first form.
+// parseForm parses the first form in an HTML page.
 func parseForm(page string) (webForm, bool) {
 	m := formTag.FindStringSubmatch(page)
 	if m == nil {

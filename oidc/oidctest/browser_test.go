@@ -38,7 +38,7 @@ func TestBrowser(t *testing.T) {
 		wantErr    bool
 	}{
 		{"/ask", "ada@acme.example <t> __Host-tx=1 <nil>", 3, false},
-		{"/later", "<form", 2, false}, // an e-mail form elsewhere is an end
+		{"/later", "<form", 2, false}, // an email form is submitted only on the first page
 		{"/plain", "no form", 1, false},
 		{"/circle", "", 30, true},
 	}

@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// claim is one member of a payload. Payloads are lists, not maps, because some
-// faults need the same name twice.
+// claim is a member of a token payload. Payloads are slices rather than maps, because some faults require duplicate
+// names.
 type claim struct {
 	name  string
 	value any
@@ -59,13 +59,13 @@ func (c claims) MarshalJSON() ([]byte, error) {
 	return b.Bytes(), nil
 }
 
-// claimFault changes a correct payload into the wrong one.
+// claimFault pairs a fault with the function that injects it into a valid payload.
 type claimFault struct {
 	fault Fault
 	apply func(c *claims, now time.Time, client, foreign string)
 }
 
-// claimFaults is applied in order. Times are unix seconds.
+// claimFaults returns the payload faults in the order in which they are applied. Times are in Unix seconds.
 func claimFaults() []claimFault {
 	set := func(name string, value any) func(*claims, time.Time, string, string) {
 		return func(c *claims, _ time.Time, _, _ string) { c.set(name, value) }
@@ -122,7 +122,7 @@ func claimFaults() []claimFault {
 	}
 }
 
-// stringValue is the string value of a claim, "" if it has none.
+// stringValue returns the value of a string claim, or "" if the claim is missing or is not a string.
 func (c claims) stringValue(name string) string {
 	for _, m := range c {
 		if m.name == name {
@@ -133,7 +133,7 @@ func (c claims) stringValue(name string) string {
 	return ""
 }
 
-// applyClaimFaults applies the scripted claim faults.
+// applyClaimFaults applies the scripted payload faults to c.
 func (p *Provider) applyClaimFaults(c *claims, client string) {
 	for _, f := range claimFaults() {
 		if p.shouldInject(f.fault) {
@@ -142,7 +142,7 @@ func (p *Provider) applyClaimFaults(c *claims, client string) {
 	}
 }
 
-// userClaims is what the scopes allow to say about the user.
+// userClaims returns the claims about u that the scopes permit, together with u.Claims.
 func userClaims(u User, scopes []string) claims {
 	var c claims
 	if slices.Contains(scopes, "email") && u.Email != "" {

@@ -10,19 +10,18 @@ import (
 	"github.com/go-jose/go-jose/v4"
 )
 
-// hugeBytes is the length of answers that a client must not read to the end.
+// hugeBytes is the size of oversized responses, which a client must not read in full.
 const hugeBytes = 64 << 20
 
-// AdvertiseAlgorithms sets which algorithms the discovery document lists; none lists the
-// one that tokens are signed with.
+// AdvertiseAlgorithms sets the ID token signing algorithms that the discovery document lists. With no arguments, the
+// document lists the current signing algorithm.
 func (p *Provider) AdvertiseAlgorithms(algorithms ...jose.SignatureAlgorithm) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.advertised = slices.Clone(algorithms)
 }
 
-// SetCacheControl sets the Cache-Control of an endpoint's answers, "no-store"
-// until then.
+// SetCacheControl sets the Cache-Control header of an endpoint's responses. The default is "no-store".
 func (p *Provider) SetCacheControl(endpoint Endpoint, value string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -59,7 +58,7 @@ func (p *Provider) discovery(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// metadata is the document of OpenID Connect Discovery 1.0 section 3.
+// metadata returns the provider metadata (OpenID Connect Discovery 1.0, section 3).
 func (p *Provider) metadata() map[string]any {
 	p.mu.Lock()
 	algorithms := []jose.SignatureAlgorithm{p.algorithm}
@@ -164,7 +163,7 @@ func writeJSON(w http.ResponseWriter, status int, v any) {
 	_, _ = w.Write(body)
 }
 
-// writeHuge sends valid JSON that goes on for 64 MiB.
+// writeHuge writes a valid JSON response of 64 MiB.
 func writeHuge(w http.ResponseWriter) {
 	w.Header().Set("Content-Type", "application/json")
 	if _, err := io.WriteString(w, `{"pad":"`); err != nil {
@@ -173,7 +172,7 @@ func writeHuge(w http.ResponseWriter) {
 	chunk := strings.Repeat("x", 64<<10)
 	for range hugeBytes / len(chunk) {
 		if _, err := io.WriteString(w, chunk); err != nil {
-			return // the client had enough
+			return // the client disconnected
 		}
 	}
 	_, _ = io.WriteString(w, `"}`)

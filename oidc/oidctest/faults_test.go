@@ -52,7 +52,7 @@ func signES256(t *testing.T, key *ecdsa.PrivateKey, claims map[string]any) strin
 	return compact
 }
 
-// splitToken returns header and payload of a compact token, undecoded numbers kept.
+// splitToken returns the decoded header of a compact JWS, and its payload as raw JSON.
 func splitToken(t *testing.T, token string) (header map[string]any, payload string) {
 	t.Helper()
 	split := strings.Split(token, ".")
@@ -73,15 +73,14 @@ func splitToken(t *testing.T, token string) (header map[string]any, payload stri
 	return header, string(body)
 }
 
-// TestClaimFaults looks at the payload itself: what a relying party does with
-// it is that party's affair.
+// TestClaimFaults inspects the token payload directly. It does not test how a relying party handles the faults.
 func TestClaimFaults(t *testing.T) {
 	now := time.Unix(1_800_000_000, 0)
 	p := startProvider(t, oidctest.Config{Users: []oidctest.User{ada}, Now: func() time.Time { return now }})
 	tests := []struct {
 		fault   oidctest.Fault
-		with    string // in the payload
-		without string // not in the payload
+		with    string // must appear in the payload
+		without string // must not appear in the payload
 	}{
 		{oidctest.IssWrong, `"iss":"https://foreign.example"`, ""},
 		{oidctest.IssSlash, `"iss":"` + p.Issuer() + `/"`, ""},
@@ -142,7 +141,7 @@ func TestClaimFaults(t *testing.T) {
 	}
 }
 
-// TestSignatureFaults needs a party that refuses what go-oidc refuses.
+// TestSignatureFaults checks the header that each fault produces, and whether go-oidc rejects the token.
 func TestSignatureFaults(t *testing.T) {
 	p := startProvider(t, oidctest.Config{Users: []oidctest.User{ada}})
 	verifier := func() *oidc.IDTokenVerifier {
@@ -151,7 +150,7 @@ func TestSignatureFaults(t *testing.T) {
 	}
 	tests := []struct {
 		fault    oidctest.Fault
-		rejected bool // by go-oidc; what it accepts is for the caller to refuse
+		rejected bool // by go-oidc; if false, the relying party needs its own check
 		header   string
 		value    any
 	}{
@@ -275,7 +274,7 @@ func TestResponseFaults(t *testing.T) {
 func TestTokenEndpointFaults(t *testing.T) {
 	tests := []struct {
 		fault oidctest.Fault
-		want  string // in the party's answer
+		want  string // substring of the relying party's response
 	}{
 		{oidctest.TokenError, "invalid_grant"},
 		{oidctest.TokenClient, "invalid_client"},
@@ -284,7 +283,7 @@ func TestTokenEndpointFaults(t *testing.T) {
 		{oidctest.TokenNoIDToken, "verify:"},
 		{oidctest.NonceOther, "nonce"},
 		{oidctest.AtHashWrong, "at_hash:"},
-		{oidctest.TypAccessToken, "hello"}, // typ is the caller's to check
+		{oidctest.TypAccessToken, "hello"}, // go-oidc does not check typ
 	}
 	rp := newRelyingParty(t, oidctest.Config{})
 	for _, tt := range tests {

@@ -20,9 +20,8 @@ const tokenLifetime = 5 * time.Minute
 // errNoUser means that the user was removed after signing in.
 var errNoUser = errors.New("user is gone")
 
-// IDToken signs an ID token for the subject as the token endpoint would,
-// scripted faults included, for tests that need no browser. The scopes are
-// openid, email and profile.
+// IDToken returns an ID token for subject as the token endpoint would issue it, including any scripted faults. It is
+// intended for tests that do not need a browser. The scopes are openid, email and profile.
 func (p *Provider) IDToken(clientID, subject, nonce string) (string, error) {
 	return p.idToken(grant{
 		client:   clientID,
@@ -34,7 +33,7 @@ func (p *Provider) IDToken(clientID, subject, nonce string) (string, error) {
 	}, "", "")
 }
 
-// idToken builds and signs; at_hash and c_hash are left out for empty values.
+// idToken builds and signs an ID token. It omits at_hash if accessToken is empty, and c_hash if code is empty.
 func (p *Provider) idToken(g grant, accessToken, code string) (string, error) {
 	user, ok := p.findUser(bySubject(g.subject))
 	if !ok {
@@ -67,8 +66,8 @@ func (p *Provider) idToken(g grant, accessToken, code string) (string, error) {
 	return p.sign("JWT", c)
 }
 
-// halfHash is at_hash and c_hash of Core section 3.1.3.6: EdDSA with Ed25519
-// hashes with SHA-512.
+// halfHash computes an at_hash or c_hash value (OpenID Connect Core, section 3.1.3.6). For EdDSA with Ed25519, the hash
+// function is SHA-512.
 func (p *Provider) halfHash(value string) string {
 	h := sha256.New()
 	switch name := p.currentKey(); {
@@ -81,20 +80,20 @@ func (p *Provider) halfHash(value string) string {
 	return base64.RawURLEncoding.EncodeToString(h.Sum(nil)[:h.Size()/2])
 }
 
-// signOptions is how a payload is signed; the faults below change it.
+// signOptions controls how a payload is signed. Signature faults modify these options.
 type signOptions struct {
 	key         keyName
-	alg         jose.SignatureAlgorithm // "" = the key's
+	alg         jose.SignatureAlgorithm // if empty, the key's algorithm is used
 	typ         string
-	kid         string // "" = the key's; noKid = none
-	secret      []byte // HMAC key instead of the key
+	kid         string // if empty, the key's ID is used; noKid omits the header
+	secret      []byte // if set, sign with this HMAC secret instead of the key
 	unpublished bool   // sign with a key that is not published
 	crit        bool
 }
 
 const noKid = "\x00"
 
-// signFaults change how the token is signed, in order.
+// signFaults returns the faults that modify signOptions, in the order in which they are applied.
 func signFaults() []struct {
 	fault Fault
 	apply func(*signOptions)
@@ -114,8 +113,8 @@ func signFaults() []struct {
 	}
 }
 
-// sign serializes the payload as a token of a type, with the scripted faults
-// of header, signature and serialization.
+// sign signs c and serializes it as a token with the given typ header. It applies any scripted faults in the header,
+// signature and serialization.
 func (p *Provider) sign(typ string, c claims) (string, error) {
 	payload, err := c.MarshalJSON()
 	if err != nil {
@@ -190,7 +189,8 @@ func (p *Provider) signPayload(s signOptions, payload []byte) (*jose.JSONWebSign
 	return signed, nil
 }
 
-// signWithPublicKey is the confusion of an RSA public key with an HMAC secret.
+// signWithPublicKey signs payload with HS256, using the RSA public key as the secret. This simulates an algorithm
+// confusion attack.
 func (p *Provider) signWithPublicKey(payload []byte) (string, error) {
 	key, err := p.signingKey(keyName(jose.RS256))
 	if err != nil {
@@ -238,6 +238,6 @@ func (p *Provider) swapPayload(signed *jose.JSONWebSignature, c claims) (string,
 }
 
 func newUnsignedToken(alg string, payload []byte) string {
-	header, _ := json.Marshal(map[string]string{"alg": alg, "typ": "JWT"}) // strings always marshal
+	header, _ := json.Marshal(map[string]string{"alg": alg, "typ": "JWT"}) // marshaling strings cannot fail
 	return base64.RawURLEncoding.EncodeToString(header) + "." + base64.RawURLEncoding.EncodeToString(payload) + "."
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/go-jose/go-jose/v4"
 )
 
-// keyName finds a key: an algorithm, or the fault that it exists for.
+// keyName identifies a signing key by its algorithm, or by the fault that uses it.
 type keyName string
 
 const (
@@ -21,7 +21,7 @@ const (
 	keyEnc  keyName = keyName(KeyUseEnc)
 )
 
-// signingKey is a private key and how it is published.
+// signingKey is a private key together with its JWK metadata.
 type signingKey struct {
 	kid     string
 	alg     jose.SignatureAlgorithm
@@ -33,8 +33,8 @@ func (k *signingKey) publicJWK() jose.JSONWebKey {
 	return jose.JSONWebKey{Key: k.private.Public(), KeyID: k.kid, Algorithm: string(k.alg), Use: k.use}
 }
 
-// SetAlgorithm changes how tokens are signed from now on: by any RS, PS, ES or
-// EdDSA. Earlier keys stay published.
+// SetAlgorithm sets the algorithm for signing future tokens. It can be any RS, PS or ES algorithm, or EdDSA. Previous
+// keys remain published.
 func (p *Provider) SetAlgorithm(alg jose.SignatureAlgorithm) error {
 	if _, err := p.signingKey(keyName(alg)); err != nil {
 		return err
@@ -45,7 +45,7 @@ func (p *Provider) SetAlgorithm(alg jose.SignatureAlgorithm) error {
 	return nil
 }
 
-// Rotate replaces the signing key and withdraws every earlier one.
+// Rotate generates a new signing key and removes all previous keys from the key set.
 func (p *Provider) Rotate() error {
 	p.mu.Lock()
 	p.keys = map[keyName]*signingKey{}
@@ -60,8 +60,7 @@ func (p *Provider) currentKey() keyName {
 	return keyName(p.algorithm)
 }
 
-// signingKey returns the named key, made on first use because RSA keys take
-// long.
+// signingKey returns the named key. Keys are generated on first use, because RSA key generation is slow.
 func (p *Provider) signingKey(name keyName) (*signingKey, error) {
 	p.mu.Lock()
 	key, ok := p.keys[name]
@@ -112,7 +111,7 @@ func newKey(name keyName) (*signingKey, error) {
 	return key, nil
 }
 
-// publicKeys lists the published keys in a stable order.
+// publicKeys returns the published keys in a stable order.
 func (p *Provider) publicKeys() []jose.JSONWebKey {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -14,19 +14,18 @@ import (
 
 const logoutEvent = "http://schemas.openid.net/event/backchannel-logout"
 
-// Further faults of logout tokens. Those in the payload of ID tokens happen in
-// them too, and in revocation tokens.
+// Additional faults in logout tokens. ID token payload faults also apply to logout tokens and revocation tokens.
 const (
-	LogoutWrongAlg  Fault = "logout_wrong_alg"  // by another published key than that of ID tokens
-	LogoutEventText Fault = "logout_event_text" // the event is a text instead of an object
+	LogoutWrongAlg  Fault = "logout_wrong_alg"  // signed with a published key whose algorithm is not used for ID tokens
+	LogoutEventText Fault = "logout_event_text" // the event is a string instead of an object
 )
 
-// EndSessionNotAnnounced leaves the end_session_endpoint out of the discovery
-// document; always lasting.
+// EndSessionNotAnnounced omits end_session_endpoint from the discovery document. It persists even if listed in
+// Faults.Once.
 const EndSessionNotAnnounced Fault = "end_session_not_announced"
 
-// endSession ends the browser's session, tells its clients over the back
-// channel, and sends the browser on (RP-Initiated Logout 1.0).
+// endSession implements RP-Initiated Logout 1.0. It ends the browser's session, notifies the session's clients over the
+// back channel, and redirects the browser.
 func (p *Provider) endSession(w http.ResponseWriter, r *http.Request) {
 	if err := r.ParseForm(); err != nil {
 		p.renderError(w, "malformed request")
@@ -39,7 +38,7 @@ func (p *Provider) endSession(w http.ResponseWriter, r *http.Request) {
 	if s := p.dropSession(r); s != nil {
 		for _, id := range s.clients {
 			if c, ok := p.client(id); ok && c.BackchannelLogoutURI != "" {
-				_ = p.BackchannelLogout(r.Context(), id, s.subject, s.sid) // best effort, as the specification has it
+				_ = p.BackchannelLogout(r.Context(), id, s.subject, s.sid) // the specification only requires best effort
 			}
 		}
 	}
@@ -77,8 +76,8 @@ func (p *Provider) dropSession(r *http.Request) *session {
 	return s
 }
 
-// audienceOf reads the client from an ID token hint; an expired or foreign
-// hint only loses the redirect.
+// audienceOf returns the client ID in an id_token_hint, or "" if the hint cannot be parsed. The hint is not verified,
+// because it only selects the client whose redirect URIs are allowed.
 func audienceOf(hint string) string {
 	signed, err := jose.ParseSignedCompact(hint, []jose.SignatureAlgorithm{jose.ES256, jose.RS256, jose.PS256, jose.EdDSA})
 	if err != nil {
@@ -93,8 +92,8 @@ func audienceOf(hint string) string {
 	return c.Audience
 }
 
-// LogoutToken signs a logout token, scripted faults included. An empty sub or
-// sid is left out (Back-Channel Logout 1.0 section 2.4).
+// LogoutToken returns a signed logout token, including any scripted faults. It omits sub or sid if empty (Back-Channel
+// Logout 1.0, section 2.4).
 func (p *Provider) LogoutToken(clientID, sub, sid string) (string, error) {
 	now := p.now()
 	c := claims{
@@ -160,8 +159,8 @@ func (p *Provider) applyLogoutFaults(c *claims) {
 	}
 }
 
-// BackchannelLogout posts a logout token to the client and returns an error
-// unless the answer is 200 or 204. The session at the provider stays.
+// BackchannelLogout posts a logout token to the client. It returns an error unless the response status is 200 or 204.
+// It does not end the session at the provider.
 func (p *Provider) BackchannelLogout(ctx context.Context, clientID, sub, sid string) error {
 	client, ok := p.client(clientID)
 	if !ok || client.BackchannelLogoutURI == "" {
@@ -188,7 +187,7 @@ func (p *Provider) BackchannelLogout(ctx context.Context, clientID, sub, sid str
 	return nil
 }
 
-// otherKey is a good key that the provider does not sign ID tokens with.
+// otherKey returns the name of a valid key with a different algorithm than key.
 func otherKey(key keyName) keyName {
 	if key == keyName(jose.RS256) {
 		return keyName(jose.ES256)
@@ -196,9 +195,8 @@ func otherKey(key keyName) keyName {
 	return keyName(jose.RS256)
 }
 
-// RevocationToken signs the token with which the provider authenticates at a
-// client's revocation endpoint, as Okta documents it for Universal Logout.
-// Faults of ID tokens and of logout tokens happen in it too.
+// RevocationToken returns the token that the provider uses to authenticate to a client's revocation endpoint, as
+// documented for Okta Universal Logout. ID token faults and logout token faults also apply to it.
 func (p *Provider) RevocationToken(clientID, endpoint string) (string, error) {
 	now := p.now()
 	c := claims{
@@ -215,8 +213,8 @@ func (p *Provider) RevocationToken(clientID, endpoint string) (string, error) {
 	return p.sign("global-token-revocation+jwt", c)
 }
 
-// Revoke asks a client to revoke everything of a subject, a JSON object such
-// as {"format":"email","email":"…"}, and returns the status of the answer.
+// Revoke requests that a client revoke all of a subject's sessions and tokens, and returns the response status. The
+// subject is a JSON object such as {"format":"email","email":"…"}.
 func (p *Provider) Revoke(ctx context.Context, clientID, endpoint, subject string) (int, error) {
 	token, err := p.RevocationToken(clientID, endpoint)
 	if err != nil {

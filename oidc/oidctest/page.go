@@ -7,7 +7,7 @@ import (
 	"slices"
 )
 
-// pages is the text of the three pages of the provider.
+// pages holds the templates for the provider's three pages.
 const pages = `{{define "head"}}<!doctype html>
 <html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width">
 <title>{{.Title}}</title>

@@ -18,57 +18,57 @@ import (
 	"github.com/go-jose/go-jose/v4"
 )
 
-// ErrNotLoopback is returned by New for an address that others could reach.
+// ErrNotLoopback is returned by New if the listen address is not a loopback address.
 var ErrNotLoopback = errors.New("test provider listens on loopback only")
 
-// User is a person who can sign in.
+// User is an account that can sign in to the provider.
 type User struct {
-	Subject       string // sub; required
+	Subject       string // sub claim; required
 	Email         string // also the login name
 	EmailVerified bool
 	Name          string
-	Password      string         // "" = cannot sign in with the form, only as a demo button
-	Claims        map[string]any // further claims, in the ID token and at userinfo
+	Password      string         // if empty, the user can sign in only with a demo button
+	Claims        map[string]any // additional claims for the ID token and UserInfo
 }
 
 // Client is a relying party.
 type Client struct {
 	ID     string // required
-	Secret string // "" = no secret: private_key_jwt, or a public client without Keys
+	Secret string // if empty, the client uses private_key_jwt, or is public if it has no keys
 
 	Keys    *jose.JSONWebKeySet // public keys for private_key_jwt
-	KeysURL string              // or where to fetch them, at each use
+	KeysURL string              // alternative to Keys; fetched on every use
 
-	RedirectURIs           []string // exact; empty = anything on loopback
-	PostLogoutRedirectURIs []string // exact; empty = anything on loopback
-	BackchannelLogoutURI   string   // "" = none
+	RedirectURIs           []string // matched exactly; if empty, any loopback URI is allowed
+	PostLogoutRedirectURIs []string // matched exactly; if empty, any loopback URI is allowed
+	BackchannelLogoutURI   string   // optional
 }
 
-// Config describes a provider; the zero value is a usable empty one.
+// Config configures a Provider. The zero value is valid and has no users or clients.
 type Config struct {
-	Addr       string                  // loopback address; "" = 127.0.0.1:0
-	TLS        *tls.Config             // nil = plain HTTP
-	Issuer     string                  // "" = scheme and bound address, followed by IssuerPath
-	IssuerPath string                  // "", "/" (an issuer with trailing slash) or "/tenant"
-	Algorithm  jose.SignatureAlgorithm // "" = ES256; any of RS, PS, ES, EdDSA
+	Addr       string                  // loopback address to listen on; defaults to 127.0.0.1:0
+	TLS        *tls.Config             // if nil, the provider serves plain HTTP
+	Issuer     string                  // defaults to the scheme and listen address, followed by IssuerPath
+	IssuerPath string                  // for example "", "/tenant", or "/" for an issuer with a trailing slash
+	Algorithm  jose.SignatureAlgorithm // any RS, PS or ES algorithm, or EdDSA; defaults to ES256
 	Users      []User
 	Clients    []Client
-	Demo       bool             // show every user as a button that signs in at once
-	Now        func() time.Time // nil = time.Now
-	Outbound   *http.Client     // tells clients of logouts; nil = one that trusts what the system trusts
+	Demo       bool             // show a one-click sign-in button for each user
+	Now        func() time.Time // defaults to time.Now
+	Outbound   *http.Client     // sends requests to relying parties; the default trusts the system roots
 }
 
-// Request is one received request, without its query.
+// Request describes a request that the provider received. It does not include the query.
 type Request struct {
 	Endpoint Endpoint
 	Method   string
 	Path     string
 }
 
-// Endpoint names a part of the provider.
+// Endpoint identifies one of the provider's endpoints.
 type Endpoint string
 
-// The endpoints.
+// Endpoints of the provider.
 const (
 	EndpointDiscovery  Endpoint = "discovery"
 	EndpointKeys       Endpoint = "keys"
@@ -79,13 +79,13 @@ const (
 	EndpointEndSession Endpoint = "end_session"
 )
 
-// maxRequests bounds the request log.
+// maxRequests is the maximum number of entries in the request log.
 const maxRequests = 10_000
 
-// Provider is a running provider. Safe for concurrent use.
+// Provider is a running OpenID provider. It is safe for concurrent use.
 type Provider struct {
 	issuer   string
-	base     string // issuer without trailing slash: prefix of every endpoint
+	base     string // issuer without a trailing slash, used as the prefix of endpoint URLs
 	demo     bool
 	now      func() time.Time
 	cookie   string
@@ -93,25 +93,25 @@ type Provider struct {
 	server   *http.Server
 	outbound *http.Client
 	pages    *template.Template
-	closing  chan struct{} // releases hanging answers
+	closing  chan struct{} // closed by Close to unblock hanging handlers
 	served   chan struct{}
 
 	mu             sync.Mutex
-	algorithm      jose.SignatureAlgorithm // guarded by mu, as all below
+	algorithm      jose.SignatureAlgorithm // this and all following fields are guarded by mu
 	advertised     []jose.SignatureAlgorithm
-	caching        map[Endpoint]string // Cache-Control, where it is not no-store
+	caching        map[Endpoint]string // Cache-Control values that override no-store
 	keys           map[keyName]*signingKey
 	users          []User
 	clients        map[string]Client
 	codes          map[string]grant
 	access         map[string]grant
 	sessions       map[string]*session
-	usedAssertions map[string]bool // jti of client assertions seen
+	usedAssertions map[string]bool // jti values of client assertions that have been used
 	script         Faults
 	requests       []Request
 }
 
-// session is a signed-in browser.
+// session is a browser's session at the provider.
 type session struct {
 	sid      string
 	subject  string
@@ -177,7 +177,7 @@ func New(cfg Config) (*Provider, error) {
 	return p, nil
 }
 
-// initIssuer fixes the issuer and what follows from it.
+// initIssuer sets the issuer, the base URL and the cookie name.
 func (p *Provider) initIssuer(cfg Config) error {
 	scheme := "http"
 	if cfg.TLS != nil {
@@ -205,7 +205,7 @@ func (p *Provider) serve(config *tls.Config) {
 	p.server = &http.Server{Handler: p.routes(), ReadHeaderTimeout: 5 * time.Second}
 	go func() {
 		defer close(p.served)
-		_ = p.server.Serve(listener) // ends with ErrServerClosed
+		_ = p.server.Serve(listener) // returns ErrServerClosed after Close
 	}()
 }
 
@@ -236,10 +236,10 @@ func (p *Provider) routes() http.Handler {
 	return mux
 }
 
-// Issuer is the exact iss of the provider's tokens.
+// Issuer returns the iss claim of the provider's tokens.
 func (p *Provider) Issuer() string { return p.issuer }
 
-// Close stops the provider and cuts every connection, hanging ones included.
+// Close stops the provider and closes all connections, including those with hanging requests.
 func (p *Provider) Close() {
 	p.mu.Lock()
 	select {
@@ -278,22 +278,22 @@ func (p *Provider) RemoveUser(subject string) {
 	}
 }
 
-// SetClient adds a client, or replaces the one with the same id.
+// SetClient adds a client, or replaces the client with the same ID.
 func (p *Provider) SetClient(c Client) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.clients[c.ID] = c
 }
 
-// Requests returns what was received since the start or the last
-// ResetRequests, oldest first, at most 10,000.
+// Requests returns the requests received since the provider started or ResetRequests was last called, oldest first. At
+// most 10,000 requests are recorded.
 func (p *Provider) Requests() []Request {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return slices.Clone(p.requests)
 }
 
-// Count is how often an endpoint was asked.
+// Count returns the number of recorded requests to an endpoint.
 func (p *Provider) Count(endpoint Endpoint) int {
 	n := 0
 	for _, r := range p.Requests() {
@@ -304,7 +304,7 @@ func (p *Provider) Count(endpoint Endpoint) int {
 	return n
 }
 
-// ResetRequests forgets the requests so far.
+// ResetRequests clears the request log.
 func (p *Provider) ResetRequests() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -345,7 +345,7 @@ func byEmail(email string) func(User) bool {
 	return func(u User) bool { return u.Email != "" && strings.EqualFold(u.Email, email) }
 }
 
-// hang holds the answer until the caller gives up or the provider closes.
+// hang blocks until the request is canceled or the provider is closed.
 func (p *Provider) hang(ctx context.Context) {
 	select {
 	case <-ctx.Done():
@@ -353,7 +353,7 @@ func (p *Provider) hang(ctx context.Context) {
 	}
 }
 
-// newSecret is an unguessable name: a code, a token, a session.
+// newSecret returns an unguessable string for use as a code, token or session ID.
 func newSecret() string { return rand.Text() }
 
 func portOf(addr net.Addr) string {
@@ -377,7 +377,8 @@ func isLoopbackHost(host string) bool {
 	return ip != nil && ip.IsLoopback()
 }
 
-// isAllowedURI applies a client's exact list, or loopback when it is empty.
+// isAllowedURI reports whether uri is in list. If list is empty, any HTTP or HTTPS loopback URI without a fragment is
+// allowed.
 func isAllowedURI(list []string, uri string) bool {
 	if len(list) > 0 {
 		return slices.Contains(list, uri)

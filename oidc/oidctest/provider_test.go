@@ -24,7 +24,7 @@ var ada = oidctest.User{
 	Password: "correct horse", Claims: map[string]any{"department": "analysis"},
 }
 
-// relyingParty is a relying party on loopback built from go-oidc.
+// relyingParty is a loopback OpenID Connect client built on go-oidc.
 type relyingParty struct {
 	t        *testing.T
 	idp      *oidctest.Provider
@@ -34,10 +34,10 @@ type relyingParty struct {
 	nonce    string
 	verifier string
 
-	extra []oauth2.AuthCodeOption // further authorization parameters
+	extra []oauth2.AuthCodeOption // additional authorization parameters
 	raw   string                  // last raw ID token
 	token *oauth2.Token
-	form  url.Values // last callback
+	form  url.Values // parameters of the last callback
 }
 
 func startProvider(t *testing.T, cfg oidctest.Config) *oidctest.Provider {
@@ -50,7 +50,7 @@ func startProvider(t *testing.T, cfg oidctest.Config) *oidctest.Provider {
 	return p
 }
 
-// newRelyingParty starts a provider with ada and a client, and a party that uses it.
+// newRelyingParty starts a provider with the user ada and one client, and returns a relying party for that client.
 func newRelyingParty(t *testing.T, cfg oidctest.Config) *relyingParty {
 	t.Helper()
 	cfg.Users = append(cfg.Users, ada)
@@ -94,7 +94,8 @@ func (rp *relyingParty) callback(w http.ResponseWriter, r *http.Request) {
 	}
 	rp.token = token
 	rp.raw, _ = token.Extra("id_token").(string)
-	// With keys of its own: go-oidc's shared set may answer a new key id with the result of the fetch before.
+	// Use a new key set, because go-oidc's shared key set may resolve a new key ID against the result of an earlier
+	// fetch.
 	id, err := rp.provider.VerifierContext(r.Context(), &oidc.Config{ClientID: "app"}).Verify(r.Context(), rp.raw)
 	if err != nil {
 		http.Error(w, "verify: "+err.Error(), http.StatusBadGateway)
@@ -111,7 +112,7 @@ func (rp *relyingParty) callback(w http.ResponseWriter, r *http.Request) {
 	io.WriteString(w, "hello "+id.Subject)
 }
 
-// signIn walks a fresh browser through and returns status and body.
+// signIn signs in with a new browser and returns the status and body of the final response.
 func (rp *relyingParty) signIn() (int, string) {
 	rp.t.Helper()
 	return rp.signInWith(oidctest.NewBrowser(nil), ada.Password)
@@ -261,8 +262,8 @@ func TestAuthorize_rejectsInvalidRequests(t *testing.T) {
 	tests := []struct {
 		name   string
 		set    map[string]string
-		status int    // page status, when nothing is sent back
-		code   string // error sent back
+		status int    // expected status if there is no redirect
+		code   string // expected error code in the redirect
 	}{
 		{"unknown client", map[string]string{"client_id": "other"}, 400, ""},
 		{"foreign redirect", map[string]string{"redirect_uri": "https://evil.example/cb"}, 400, ""},
@@ -358,7 +359,7 @@ func TestCodeExpires(t *testing.T) {
 	}
 }
 
-// authorizationCode signs in and stops before the callback.
+// authorizationCode signs in, stops before the callback, and returns the unredeemed code.
 func (rp *relyingParty) authorizationCode(t *testing.T) string {
 	t.Helper()
 	var code string

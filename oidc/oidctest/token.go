@@ -67,7 +67,8 @@ func (p *Provider) token(w http.ResponseWriter, r *http.Request) {
 	writeJSON(w, http.StatusOK, resp)
 }
 
-// injectTokenFault answers in a scripted way, if there is one.
+// injectTokenFault handles the request with a scripted token endpoint fault, if there is one, and reports whether it
+// did so.
 func (p *Provider) injectTokenFault(w http.ResponseWriter, r *http.Request) bool {
 	switch {
 	case p.shouldInject(TokenError):
@@ -75,7 +76,7 @@ func (p *Provider) injectTokenFault(w http.ResponseWriter, r *http.Request) bool
 	case p.shouldInject(TokenClient):
 		writeOAuthError(w, http.StatusUnauthorized, "invalid_client", "")
 	case p.shouldInject(TokenHang):
-		_, _ = io.Copy(io.Discard, io.LimitReader(r.Body, 64<<10)) // so that the client's departure is noticed
+		_, _ = io.Copy(io.Discard, io.LimitReader(r.Body, 64<<10)) // drain the body so that the server notices when the client disconnects
 		p.hang(r.Context())
 	case p.shouldInject(TokenFails):
 		http.Error(w, "scripted failure", http.StatusInternalServerError)
@@ -89,8 +90,8 @@ func (p *Provider) injectTokenFault(w http.ResponseWriter, r *http.Request) bool
 	return true
 }
 
-// redeem uses up a code and checks what it is bound to (RFC 6749 section
-// 4.1.3, RFC 7636 section 4.6). A wrong attempt uses the code up as well.
+// redeem consumes an authorization code and checks the client, redirect URI and PKCE verifier (RFC 6749 section 4.1.3,
+// RFC 7636 section 4.6). A failed attempt also consumes the code.
 func (p *Provider) redeem(code, client string, form url.Values) (grant, bool) {
 	reusable := p.shouldInject(CodeReusable)
 	p.mu.Lock()
@@ -117,9 +118,9 @@ func (p *Provider) redeem(code, client string, form url.Values) (grant, bool) {
 
 const assertionType = "urn:ietf:params:oauth:client-assertion-type:jwt-bearer"
 
-// authenticateClient accepts exactly one method: client_secret_basic,
-// client_secret_post, private_key_jwt, or none for a client without secret and
-// keys (RFC 6749 section 2.3, RFC 7523).
+// authenticateClient authenticates the client of a token request (RFC 6749 section 2.3, RFC 7523). The request must use
+// exactly one method: client_secret_basic, client_secret_post, private_key_jwt, or none if the client has no secret and
+// no keys.
 func (p *Provider) authenticateClient(r *http.Request) (Client, bool) {
 	form := r.PostForm
 	id, secret, basic := r.BasicAuth()
@@ -195,7 +196,8 @@ func (p *Provider) clientByAssertion(kind, assertion string) (Client, bool) {
 	return client, true
 }
 
-// isValidAudience accepts the issuer or the token endpoint, as string or only member.
+// isValidAudience reports whether audience is the issuer or the token endpoint, given as a string or as an array with
+// one element.
 func (p *Provider) isValidAudience(audience json.RawMessage) bool {
 	var one string
 	var many []string

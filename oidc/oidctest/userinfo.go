@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// userinfo answers the bearer of an access token (Core section 5.3).
+// userinfo serves the UserInfo endpoint (OpenID Connect Core, section 5.3).
 func (p *Provider) userinfo(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case p.shouldInject(UserinfoFails):

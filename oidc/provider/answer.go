@@ -12,31 +12,33 @@ import (
 	"domicile/internal/egress"
 )
 
-// ErrorKind is the kind of a provider's failure.
+// ErrorKind classifies a failed request to an identity provider.
 type ErrorKind uint8
 
-// The troubles.
+// Kinds of errors.
 const (
-	// Unavailable is no response, or a temporary error.
+	// Unavailable means that the identity provider did not respond or returned a temporary error.
 	Unavailable ErrorKind = iota
-	// InvalidResponse is an unexpected response: a web page, an oversized body, another issuer's document.
+	// InvalidResponse means that the response was unusable, such as an HTML page, an oversized body or another issuer's
+	// document.
 	InvalidResponse
-	// Rejected is a rejection.
+	// Rejected means that the identity provider rejected the request.
 	Rejected
 )
 
-// Error describes an unusable response. Its text and measures contain none of the provider's text.
+// Error describes a failed request to an identity provider. Its message and log attributes never include Code,
+// Description or the response body.
 type Error struct {
 	Kind        ErrorKind
-	Status      int    // 0: there was no answer
-	MediaType   string // type of the answer; empty: none, or no proper one
-	Bytes       int    // that were read
-	Code        string // with which a token endpoint refused (RFC 6749 §5.2): of the provider, as Words
-	Description string // error_description: to be compared with what providers are known to say, never to be shown or logged
+	Status      int    // HTTP status; 0 if there was no response
+	MediaType   string // empty if the Content-Type is missing or malformed
+	Bytes       int    // number of body bytes read
+	Code        string // error code from the token endpoint (RFC 6749 §5.2); untrusted, like Description
+	Description string // error_description; only for matching known messages, never to be displayed or logged
 	Cause       error
 }
 
-// Error says what happened.
+// Error implements the error interface.
 func (e *Error) Error() string {
 	text := "the identity provider " + [...]string{"does not answer", "gave an answer that cannot be read", "refused"}[e.Kind]
 	if e.Cause != nil {
@@ -48,7 +50,8 @@ func (e *Error) Error() string {
 // Unwrap returns the cause.
 func (e *Error) Unwrap() error { return e.Cause }
 
-// LogAttrs describes the response in numbers, for logs and for the owner.
+// LogAttrs returns the status, size and media type of the response, for logs and for the organization's owner. It
+// returns nil if there was no response.
 func (e *Error) LogAttrs() []slog.Attr {
 	if e.Status == 0 {
 		return nil
@@ -60,19 +63,19 @@ func (e *Error) LogAttrs() []slog.Attr {
 	return attrs
 }
 
-// response is what a provider answered, read to its end.
+// response is an HTTP response whose body has been read into memory.
 type response struct {
 	status int
 	header http.Header
 	body   []byte
 }
 
-// toError makes an error of an answer.
+// toError returns an Error that describes r.
 func (r *response) toError(kind ErrorKind, cause error) *Error {
 	return &Error{Kind: kind, Status: r.status, MediaType: parseMediaType(r.header), Bytes: len(r.body), Cause: cause}
 }
 
-// errorKind classifies a status by whether a retry may help.
+// errorKind returns Unavailable if the status indicates that a retry may succeed, and fallback otherwise.
 func (r *response) errorKind(fallback ErrorKind) ErrorKind {
 	switch {
 	case r.status >= http.StatusInternalServerError, r.status == http.StatusTooManyRequests, r.status == http.StatusRequestTimeout:
@@ -82,10 +85,10 @@ func (r *response) errorKind(fallback ErrorKind) ErrorKind {
 	}
 }
 
-// utf8BOM is what some programs put before UTF-8 text.
+// utf8BOM is the byte order mark that some servers put before UTF-8 text.
 var utf8BOM = []byte("\xef\xbb\xbf")
 
-// readResponse reads a response, whatever its content type.
+// readResponse reads and closes the body of resp, regardless of its content type.
 func readResponse(resp *http.Response) (*response, error) {
 	defer resp.Body.Close()
 	body, err := io.ReadAll(resp.Body)
@@ -101,7 +104,7 @@ func readResponse(resp *http.Response) (*response, error) {
 
 const maxMediaTypeLen = 60
 
-// parseMediaType returns the media type of an answer if it looks like one.
+// parseMediaType returns the media type in the Content-Type header, or "" if it is missing, malformed or too long.
 func parseMediaType(header http.Header) string {
 	media, _, err := mime.ParseMediaType(header.Get("Content-Type"))
 	invalid := func(r rune) bool { return !strings.ContainsRune("abcdefghijklmnopqrstuvwxyz0123456789/+-.", r) }

@@ -15,19 +15,20 @@ import (
 
 const maxProviders = 4096
 
-// Deps is what a Client needs. All fields are required.
+// Deps holds the dependencies of a Client. All fields are required.
 type Deps struct {
 	Proposer command.Proposer
 	Viewer   state.Viewer
-	HTTP     *http.Client // the guarded client (egress); redirects must be off
+	HTTP     *http.Client // client from package egress; must not follow redirects
 	Now      func() time.Time
 	Logger   *slog.Logger
 	Metrics  *Metrics
-	Dev      bool // plain-http development: http endpoints allowed
+	Dev      bool // development mode: allow plain HTTP endpoints
 }
 
-// Client keeps what is known about issuers, a bounded number of them. An issuer's documents are fetched from the issuer itself,
-// so connections of several organizations may share them. Safe for concurrent use.
+// Client sends requests to identity providers and caches the documents of up to maxProviders issuers. Documents are
+// always fetched from the issuer itself, so connections of different organizations can safely share them. A Client is
+// safe for concurrent use.
 type Client struct {
 	fetch  *fetcher
 	store  *ledgerStore
@@ -35,10 +36,10 @@ type Client struct {
 	now    func() time.Time
 
 	mu       sync.Mutex
-	byIssuer map[string]*Provider // by issuer; guarded by mu
+	byIssuer map[string]*Provider // guarded by mu
 }
 
-// New makes a Client.
+// New returns a Client. Call Run to store the documents that it fetches in the ledger.
 func New(deps Deps) *Client {
 	return &Client{
 		fetch: &fetcher{http: deps.HTTP, metrics: deps.Metrics, allowHTTP: deps.Dev},
@@ -46,13 +47,13 @@ func New(deps Deps) *Client {
 	}
 }
 
-// Run keeps new documents in the ledger, until ctx ends.
+// Run writes newly fetched documents to the ledger until ctx is done.
 func (c *Client) Run(ctx context.Context) { c.store.run(ctx) }
 
-// Flush stores the waiting documents now.
+// Flush writes all queued documents to the ledger immediately.
 func (c *Client) Flush(ctx context.Context) { c.store.flush(ctx) }
 
-// Provider returns the provider of an issuer.
+// Provider returns the cached state for an issuer, creating it if necessary.
 func (c *Client) Provider(issuer string) *Provider {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -66,7 +67,7 @@ func (c *Client) Provider(issuer string) *Provider {
 	return p
 }
 
-// evictIfFull evicts the least recently used provider when there are too many.
+// evictIfFull evicts the least recently used provider if the cache is full.
 func (c *Client) evictIfFull() {
 	if len(c.byIssuer) < maxProviders {
 		return
@@ -124,10 +125,11 @@ func (c *Client) fetchDocument(ctx context.Context, p *Provider, e endpoint, add
 	return resp.body, cacheLifetime(resp.header), nil
 }
 
-// ErrBusy: too many sign-ins wait for the provider already.
+// ErrBusy is returned when too many sign-ins are already waiting for the identity provider.
 var ErrBusy = errors.New("too many wait for the identity provider")
 
-// Metadata returns the discovery document of an issuer. The error is ErrBusy, or why there is none.
+// Metadata returns the discovery document of an issuer. It returns ErrBusy if too many sign-ins are waiting for that
+// issuer, or the fetch error if there is no usable copy.
 func (c *Client) Metadata(ctx context.Context, issuer string) (*Metadata, error) {
 	p := c.Provider(issuer)
 	release, ok := p.TryAcquire()
@@ -138,7 +140,8 @@ func (c *Client) Metadata(ctx context.Context, issuer string) (*Metadata, error)
 	return p.meta.get(ctx)
 }
 
-// Userinfo returns the endpoint's response about the owner of an access token (Core §5.3), unverified. The error is an *Error.
+// Userinfo calls the UserInfo endpoint with an access token (OpenID Connect Core §5.3) and returns the response body
+// without verifying it. Any error is an *Error.
 func (c *Client) Userinfo(ctx context.Context, meta *Metadata, accessToken string) ([]byte, error) {
 	resp, err := c.fetch.get(ctx, endpointUserinfo, meta.UserinfoEndpoint, accessToken)
 	if err != nil {
@@ -147,7 +150,7 @@ func (c *Client) Userinfo(ctx context.Context, meta *Metadata, accessToken strin
 	return resp.body, nil
 }
 
-// IsValidEndpoint reports whether an address is one that a provider may name as an endpoint.
+// IsValidEndpoint reports whether address is acceptable as the URL of an identity provider's endpoint.
 func (c *Client) IsValidEndpoint(address string) bool {
 	return c.fetch.validateEndpoint(address) == nil
 }

@@ -1,4 +1,7 @@
-// Package provider sends requests to identity providers: for discovery documents and keys, which it caches in memory and in
-// the ledger so that people can sign in while a provider is down; to exchange codes; and for userinfo.
-// It never judges the claims of a token, never decides who signs in, and never returns a response above its size limit.
+// Package provider is the HTTP client for OpenID Connect identity providers. It fetches discovery documents and key
+// sets, exchanges authorization codes, and calls the UserInfo endpoint. Discovery documents and key sets are cached in
+// memory and in the ledger, so that users can sign in while these cannot be fetched.
+//
+// It never validates token claims, never decides who may sign in, and never returns a response that exceeds its size
+// limit.
 package provider

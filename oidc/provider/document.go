@@ -9,45 +9,46 @@ import (
 )
 
 const (
-	retryInterval = 30 * time.Second // between failed attempts of one kind, while an older copy can be used
-	failureTTL    = 5 * time.Second  // for how long a failure is cached if there is no usable copy
-	renewTimeout  = 3 * time.Second  // for a refresh while an older copy can be used: two tries of a packet
+	retryInterval = 30 * time.Second // minimum time between failed or forced fetches while a cached copy is usable
+	failureTTL    = 5 * time.Second  // how long a failure is cached if there is no usable copy
+	renewTimeout  = 3 * time.Second  // timeout while a cached copy is usable; long enough to send a packet twice
 )
 
-// source is where a document comes from, and where it is kept besides this node's memory.
+// source holds the functions that fetch and parse a document, and that share it with other nodes through the ledger.
 type source[T any] struct {
-	fetch func(context.Context) (text []byte, ttl time.Duration, err error) // asks the provider
+	fetch func(context.Context) (text []byte, ttl time.Duration, err error) // requests the document from the identity provider
 	parse func([]byte) (T, error)                                           // rejects invalid documents
 	load  func(context.Context) rawDocument                                 // returns the ledger's copy
-	save  func(context.Context, rawDocument, rawDocument)                   // called with each new copy and the previous one; must not block
+	save  func(context.Context, rawDocument, rawDocument)                   // called with the previous and the new copy; must not block
 }
 
-// rawDocument is a raw document; a zero time: none.
+// rawDocument is an unparsed document. If fetched is the zero time, there is no document.
 type rawDocument struct {
 	text    string
 	fetched time.Time
-	ttl     time.Duration // its cache lifetime according to the provider; 0: not given
+	ttl     time.Duration // cache lifetime set by the identity provider; 0 if unspecified
 }
 
-// document is a provider's document that is fetched on demand, by one caller at a time. While the provider is down, a stale copy is
-// served: this node's own, or one that another node stored in the ledger. The ledger is checked before the provider is asked. A failure
-// is cached only briefly, for the callers that waited for it.
+// document caches one of an identity provider's documents. It is fetched on demand, by one caller at a time, and only
+// after checking the ledger for a newer copy. While the identity provider is down, a stale copy is served, either from
+// this node or from the ledger. A failure is cached only briefly, so that the callers that were waiting for the fetch
+// share its error.
 type document[T any] struct {
 	source[T]
 	now        func() time.Time
-	defaultTTL time.Duration // how old a copy may be before it is renewed, where the provider did not say
-	maxAge     time.Duration // how old a copy may be at all
+	defaultTTL time.Duration // cache lifetime if the identity provider specifies none
+	maxAge     time.Duration // age beyond which a copy is never served
 
-	fetchLock chan struct{} // held by the one that fetches
+	fetchLock chan struct{} // held by the caller that is fetching
 
 	mu       sync.Mutex
-	current  parsedDocument[T] // guarded by mu, as all below
-	lastErr  error             // of the last attempt
-	failedAt time.Time         // the last attempt that failed
-	forcedAt time.Time         // the last refresh that a caller forced although the copy was fresh
+	current  parsedDocument[T] // this and all following fields are guarded by mu
+	lastErr  error             // error from the last attempt
+	failedAt time.Time         // time of the last failed attempt
+	forcedAt time.Time         // time of the last fetch that getNewer forced
 }
 
-// parsedDocument is a document that was read.
+// parsedDocument is a document together with its parsed value.
 type parsedDocument[T any] struct {
 	value T
 	rawDocument
@@ -57,8 +58,8 @@ func newDocument[T any](now func() time.Time, defaultTTL, maxAge time.Duration, 
 	return &document[T]{source: src, now: now, defaultTTL: defaultTTL, maxAge: maxAge, fetchLock: make(chan struct{}, 1)}
 }
 
-// get returns a fresh copy, or a stale one if the provider is unreachable. The ledger's copy wins if it is newer, so that all nodes
-// learn when a provider withdraws a key.
+// get returns a fresh copy, or a stale one if the identity provider is unreachable. The ledger's copy takes precedence
+// if it is newer, so that all nodes notice when a key is withdrawn.
 func (d *document[T]) get(ctx context.Context) (T, error) {
 	d.syncFromLedger(ctx)
 	cached, usable := d.peek()
@@ -68,15 +69,15 @@ func (d *document[T]) get(ctx context.Context) (T, error) {
 	return d.renew(ctx, cached.fetched, d.isFresh)
 }
 
-// getNewer returns a newer copy than the one that a caller rejected. The provider is asked at most once in 30 seconds, however many
-// callers ask; in between they get the current copy.
+// getNewer tries to fetch a newer copy after the caller found the current one insufficient. It contacts the identity
+// provider at most once every 30 seconds, regardless of the number of callers. In between, it returns the current copy.
 func (d *document[T]) getNewer(ctx context.Context) (T, error) {
 	cached, _ := d.peek()
 	return d.renew(ctx, cached.fetched, nil)
 }
 
-// syncFromLedger takes over the ledger's copy where it is newer than this node's, and returns it; false where there is none. The provider
-// is not asked.
+// syncFromLedger replaces this node's copy with the ledger's copy if that is newer, and returns it. It returns false if
+// the ledger has no newer copy. It never contacts the identity provider.
 func (d *document[T]) syncFromLedger(ctx context.Context) (T, bool) {
 	cached, _ := d.peek()
 	stored, ok := d.loadNewer(ctx, cached.fetched)
@@ -92,8 +93,9 @@ func (d *document[T]) syncFromLedger(ctx context.Context) (T, bool) {
 	return stored.value, true
 }
 
-// refresh fetches the document, unless this node's or the ledger's copy is younger than age, or has a cache lifetime beyond the next
-// run. Unlike the other methods, it returns an error if the provider does not respond, even if an older copy is usable.
+// refresh fetches the document unless this node or the ledger has a recent copy. A copy with a cache lifetime is recent
+// if it stays fresh for longer than interval. Any other copy is recent if it is younger than age. Unlike the other
+// methods, refresh returns an error if the fetch fails, even if an older copy is usable.
 func (d *document[T]) refresh(ctx context.Context, age, interval time.Duration) error {
 	recent := func(k rawDocument) bool {
 		limit := age
@@ -114,7 +116,7 @@ func (d *document[T]) refresh(ctx context.Context, age, interval time.Duration) 
 	return d.lastErr
 }
 
-// peek returns the copy and whether it may still be served.
+// peek returns this node's copy and reports whether it may still be served.
 func (d *document[T]) peek() (parsedDocument[T], bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -135,7 +137,7 @@ func (d *document[T]) withinRetryInterval(t *time.Time) bool {
 	return d.now().Sub(*t) < retryInterval
 }
 
-// cachedFailure returns the error of a recent attempt.
+// cachedFailure returns the error from the last attempt if it failed less than failureTTL ago.
 func (d *document[T]) cachedFailure() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -145,8 +147,9 @@ func (d *document[T]) cachedFailure() error {
 	return nil
 }
 
-// renew waits for its turn and fetches, unless another caller has fetched a newer copy than the known one, or the ledger has one that
-// satisfies enough. Without enough, no ledger copy does, because the caller has rejected what it knows.
+// renew acquires fetchLock and fetches the document. It skips the fetch if another caller has obtained a copy newer
+// than known, or if accept returns true for the ledger's copy. A nil accept forces a fetch, at most once per
+// retryInterval, because the caller has already rejected the available copies.
 func (d *document[T]) renew(ctx context.Context, known time.Time, accept func(rawDocument) bool) (T, error) {
 	var zero T
 	select {
@@ -189,7 +192,7 @@ func (d *document[T]) renew(ctx context.Context, known time.Time, accept func(ra
 	return zero, err
 }
 
-// recordAttempt records the result of an attempt: a copy to serve, or the reason why there is no newer one.
+// recordAttempt records the result of an attempt. On failure, doc replaces the current copy only if it is newer.
 func (d *document[T]) recordAttempt(doc parsedDocument[T], failure error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -202,7 +205,7 @@ func (d *document[T]) recordAttempt(doc parsedDocument[T], failure error) {
 	}
 }
 
-// loadNewer returns the ledger's copy, if it is newer than the one held and may be served.
+// loadNewer returns the ledger's copy if it was fetched after since and may still be served.
 func (d *document[T]) loadNewer(ctx context.Context, since time.Time) (parsedDocument[T], bool) {
 	stored := d.load(ctx)
 	if !d.isUsable(stored) || !stored.fetched.After(since) {
@@ -212,8 +215,8 @@ func (d *document[T]) loadNewer(ctx context.Context, since time.Time) (parsedDoc
 	return parsedDocument[T]{value, stored}, err == nil
 }
 
-// fetchAndParse fetches and reads the document, with a shorter timeout if an older copy can be used instead. The request continues for
-// other callers when the first one has gone.
+// fetchAndParse fetches and parses the document. It uses a shorter timeout if there is an older copy to fall back on.
+// It ignores the cancellation of ctx, because other callers may be waiting for the result.
 func (d *document[T]) fetchAndParse(ctx context.Context, hasFallback bool) (parsedDocument[T], error) {
 	ctx = context.WithoutCancel(ctx)
 	if hasFallback {

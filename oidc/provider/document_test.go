@@ -11,7 +11,8 @@ import (
 	"time"
 )
 
-// fakeSource is where a document comes from; it can be down or changed. The shelf is what the ledger has.
+// fakeSource simulates an identity provider that can be down or change its document. The stored field simulates the
+// ledger's copy.
 type fakeSource struct {
 	now     time.Time
 	value   int
@@ -39,7 +40,8 @@ func (o *fakeSource) newCache() *document[int] {
 	})
 }
 
-// checkGet wants a value, or 0 for an error, and how often the provider was asked for it.
+// checkGet calls get and checks its result and the number of fetches that it caused. A want of 0 means that an error is
+// expected.
 func (o *fakeSource) checkGet(t *testing.T, name string, get func(context.Context) (int, error), want int, fetches int32) {
 	t.Helper()
 	before := o.fetches.Load()
@@ -80,7 +82,7 @@ func TestDocument_cachesAndRenews(t *testing.T) {
 	s.checkGet(t, "too old", d.get, 0, 1)
 }
 
-// TestDocument_fetchSurvivesCancellation: a fetch that has begun is done for everybody, also when the caller that began it goes away.
+// A fetch completes for all callers, even if the caller that started it cancels its context.
 func TestDocument_fetchSurvivesCancellation(t *testing.T) {
 	o := &fakeSource{now: time.Unix(1e9, 0), value: 1}
 	d := o.newCache()
@@ -106,7 +108,7 @@ func TestDocument_fetchSurvivesCancellation(t *testing.T) {
 	o.checkGet(t, "the next one has that", canceling(d.get), 2, 0)
 }
 
-// TestDocument_honorsCacheLifetime: a copy is good for as long as its provider says.
+// A copy stays fresh for the cache lifetime that the identity provider specifies.
 func TestDocument_honorsCacheLifetime(t *testing.T) {
 	o := &fakeSource{now: time.Unix(1e9, 0), value: 1, ttl: 5 * time.Minute}
 	d := o.newCache()
@@ -125,8 +127,8 @@ func TestDocument_honorsCacheLifetime(t *testing.T) {
 	o.checkGet(t, "the provider says nothing any more", refresh, 2, 1)
 }
 
-// TestDocument_usesLedgerCopy: another node's copy in the ledger is used instead of a fetch while it is fresh, and after a failed fetch while
-// it is not too old.
+// Another node's copy in the ledger is used instead of fetching while it is fresh. After a failed fetch, it is used
+// unless it is too old.
 func TestDocument_usesLedgerCopy(t *testing.T) {
 	now := time.Unix(1e9, 0)
 	copyAged := func(text string, age, ttl time.Duration) rawDocument { return rawDocument{text, now.Add(-age), ttl} }
@@ -171,7 +173,7 @@ func TestDocument_usesLedgerCopy(t *testing.T) {
 	}
 }
 
-// TestDocument_syncsFromLedger: the ledger's copy takes the place of an older one, without a question.
+// A newer copy in the ledger replaces this node's copy without a fetch.
 func TestDocument_syncsFromLedger(t *testing.T) {
 	o := &fakeSource{now: time.Unix(1e9, 0), value: 1}
 	d := o.newCache()
@@ -228,7 +230,7 @@ func TestDocument_concurrentCallersShareOneFetch(t *testing.T) {
 	}
 }
 
-// TestDocument_concurrentCallersShareOneFailure: somebody who waited for a provider that does not answer does not wait for it in turn.
+// Callers that waited for a failed fetch share its error instead of each trying again.
 func TestDocument_concurrentCallersShareOneFailure(t *testing.T) {
 	o := &fakeSource{now: time.Unix(1e9, 0), down: true}
 	d := o.newCache()

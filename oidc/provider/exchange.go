@@ -13,24 +13,24 @@ import (
 
 const assertionType = "urn:ietf:params:oauth:client-assertion-type:jwt-bearer" // RFC 7523 §2.2
 
-// Exchange holds the parameters of a code exchange at the token endpoint (Core §3.1.3).
+// Exchange holds the parameters of an authorization code exchange at the token endpoint (OpenID Connect Core §3.1.3).
 type Exchange struct {
 	Code        string
-	Verifier    string // of PKCE
+	Verifier    string // PKCE code verifier
 	RedirectURI string
 	ClientID    string
-	Secret      seal.Secret // empty: Assertion takes its place
-	Basic       bool        // the secret goes into the header, not into the form
+	Secret      seal.Secret // empty if Assertion is used instead
+	Basic       bool        // use client_secret_basic instead of client_secret_post
 	Assertion   string
 }
 
-// Tokens are the parts of a token response that we use.
+// Tokens holds the tokens from a token response.
 type Tokens struct {
-	ID     string // the ID token; empty: there was none
+	ID     string // empty if the response had no ID token
 	Access string
 }
 
-// Exchange trades a code, once. The error is an *Error.
+// Exchange exchanges an authorization code for tokens. It does not retry. Any error is an *Error.
 func (c *Client) Exchange(ctx context.Context, meta *Metadata, e *Exchange) (Tokens, error) {
 	form := url.Values{
 		"grant_type": {"authorization_code"}, "code": {e.Code}, "redirect_uri": {e.RedirectURI}, "code_verifier": {e.Verifier},
@@ -61,7 +61,8 @@ func (c *Client) Exchange(ctx context.Context, meta *Metadata, e *Exchange) (Tok
 	return parseTokenResponse(resp)
 }
 
-// parseTokenResponse parses a token response: JSON, whatever its content type, or a form, which some pre-standard providers send.
+// parseTokenResponse parses a token response, regardless of its content type. The body can be JSON, or form-encoded as
+// sent by some identity providers that predate the standard.
 func parseTokenResponse(resp *response) (Tokens, error) {
 	member, ok := parseMembers(resp.body)
 	if code := member("error"); resp.status/100 != 2 || code != "" {
@@ -76,8 +77,9 @@ func parseTokenResponse(resp *response) (Tokens, error) {
 	return tokens, nil
 }
 
-// parseMembers returns the text values of a JSON object or form by name, and reports whether it was one. Values of other types are
-// ignored: we do not need to know when an access token expires, and some providers encode that incorrectly.
+// parseMembers parses body as a JSON object or as a form with a token, and reports whether it succeeded. The returned
+// function looks up string values by name. Values of other types are ignored, because we do not need expires_in and
+// some identity providers encode it incorrectly.
 func parseMembers(body []byte) (lookup func(name string) string, ok bool) {
 	var members map[string]json.RawMessage
 	if json.Unmarshal(body, &members) == nil && members != nil {

@@ -13,7 +13,7 @@ import (
 	"domicile/internal/seal"
 )
 
-// TestExchange_parsesTokenResponses: a token response is parsed whatever its content type.
+// TestExchange_parsesTokenResponses checks that a token response is parsed regardless of its content type.
 func TestExchange_parsesTokenResponses(t *testing.T) {
 	const good = `{"access_token":"a","id_token":"i","token_type":"Bearer","expires_in":3600}`
 	var status int
@@ -73,7 +73,8 @@ func TestExchange_parsesTokenResponses(t *testing.T) {
 	}
 }
 
-// TestError_logsOnlyResponseMetadata: an answer is described in numbers and a media type, and never in the provider's words.
+// TestError_logsOnlyResponseMetadata checks that a response is described by its status, size and media type, and never
+// by text that the identity provider sent.
 func TestError_logsOnlyResponseMetadata(t *testing.T) {
 	header := func(media string) http.Header { return http.Header{"Content-Type": {media}} }
 	for media, want := range map[string]string{
@@ -93,7 +94,8 @@ func TestError_logsOnlyResponseMetadata(t *testing.T) {
 	}
 }
 
-// TestReadMetadata: a text in place of a list is a list of one, and a member that cannot be read hides no other.
+// TestReadMetadata checks that a string is accepted as a list with one element, and that an invalid field does not
+// affect the other fields.
 func TestReadMetadata(t *testing.T) {
 	for text, want := range map[string]string{
 		`{"issuer":"i","id_token_signing_alg_values_supported":"ES256"}`:                                                "i [ES256] false",
@@ -125,7 +127,8 @@ func FuzzTokensOf(f *testing.F) {
 	})
 }
 
-// TestTimeouts_allowForRetries: a renewal that nobody needs at once waits for the second packet of a connection at least, which is sent after a second.
+// TestTimeouts_allowForRetries checks that a background refresh waits long enough for a lost connection packet to be
+// resent, which happens after one second, and that storing a document waits long enough for a new leader.
 func TestTimeouts_allowForRetries(t *testing.T) {
 	if renewTimeout < 3*time.Second || storeTimeout < 10*time.Second {
 		t.Error("patience ends before the first retry of what it waits for")

@@ -15,19 +15,19 @@ import (
 	"domicile/internal/egress"
 )
 
-// Bounds of what a provider may answer.
+// Size limits for responses from identity providers, in bytes.
 const (
 	maxDocument      = 256 << 10 // discovery document, key set, userinfo
-	maxTokenResponse = 768 << 10 // tokens of people in a thousand groups
+	maxTokenResponse = 768 << 10 // large enough for a user in a thousand groups
 )
 
-// Bounds of how long a provider's document is used without asking again, where the provider says so.
+// Limits on the cache lifetime that an identity provider can specify for a document.
 const (
 	minTTL = 5 * time.Minute
 	maxTTL = time.Duration(directory.MaxProviderTTL) * time.Microsecond
 )
 
-// endpoint names what is asked of a provider, in metrics.
+// endpoint is the metric label for an identity provider's endpoint.
 type endpoint string
 
 const (
@@ -39,14 +39,16 @@ const (
 
 var errTooLarge = errors.New("the provider's answer is too large")
 
-// fetcher asks providers: bounded, measured, with absolute https addresses only.
+// fetcher sends requests to identity providers. It limits response sizes, records metrics, and requires absolute HTTPS
+// URLs.
 type fetcher struct {
 	http      *http.Client
 	metrics   *Metrics
-	allowHTTP bool // development: http is good enough
+	allowHTTP bool // set in development mode
 }
 
-// validateEndpoint refuses what a provider must not name as an endpoint.
+// validateEndpoint returns an error unless address is an absolute HTTPS URL without user information or a fragment. In
+// development mode, HTTP is allowed too.
 func (f *fetcher) validateEndpoint(address string) error {
 	u, err := url.Parse(address)
 	if err != nil || u.Host == "" || u.User != nil || u.Fragment != "" || u.Opaque != "" {
@@ -58,8 +60,9 @@ func (f *fetcher) validateEndpoint(address string) error {
 	return nil
 }
 
-// cacheLifetime returns a document's cache lifetime (RFC 9111 §4.2), within limits: a provider cannot force a request for every sign-in, and a
-// key that it withdraws is dropped within a day. 0: not given.
+// cacheLifetime returns a document's cache lifetime (RFC 9111 §4.2), or 0 if the response specifies none. The lifetime
+// is clamped so that an identity provider cannot force a request for every sign-in, and so that a withdrawn key is
+// dropped within a day.
 func cacheLifetime(header http.Header) time.Duration {
 	for directive := range strings.SplitSeq(strings.Join(header.Values("Cache-Control"), ","), ",") {
 		name, value, _ := strings.Cut(strings.TrimSpace(directive), "=")
@@ -73,13 +76,13 @@ func cacheLifetime(header http.Header) time.Duration {
 		if err != nil {
 			return 0
 		}
-		age, _ := strconv.ParseUint(header.Get("Age"), 10, 31) // time spent in caches; 0 if it is unreadable
+		age, _ := strconv.ParseUint(header.Get("Age"), 10, 31) // time spent in caches; 0 if missing or malformed
 		return min(max(time.Duration(seconds)*time.Second-time.Duration(age)*time.Second, minTTL), maxTTL)
 	}
 	return 0
 }
 
-// get asks for a document. Anything but 200 is an *Error, redirects included.
+// get fetches a document. Any status other than 200, including a redirect, results in an *Error.
 func (f *fetcher) get(ctx context.Context, e endpoint, address, bearer string) (*response, error) {
 	if err := f.validateEndpoint(address); err != nil {
 		return nil, &Error{Kind: InvalidResponse, Cause: err}
@@ -98,7 +101,8 @@ func (f *fetcher) get(ctx context.Context, e endpoint, address, bearer string) (
 	return resp, err
 }
 
-// send sends a request and reads at most limit bytes of the answer, whatever its status. The error is an *Error.
+// send sends a request and reads the response, regardless of its status. It fails if the body is larger than limit
+// bytes. Any error is an *Error.
 func (f *fetcher) send(req *http.Request, e endpoint, limit int64) (*response, error) {
 	req.Header.Set("Accept", "application/json")
 	client := *f.http
@@ -107,7 +111,7 @@ func (f *fetcher) send(req *http.Request, e endpoint, limit int64) (*response, e
 	resp, err := client.Do(req)
 	f.metrics.observe(e, time.Since(start))
 	switch {
-	case errors.Is(err, egress.ErrTooLarge): // as it was announced
+	case errors.Is(err, egress.ErrTooLarge): // the Content-Length is too large
 		return nil, &Error{Kind: InvalidResponse, Cause: err}
 	case err != nil:
 		return nil, &Error{Kind: Unavailable, Cause: err}
@@ -116,7 +120,7 @@ func (f *fetcher) send(req *http.Request, e endpoint, limit int64) (*response, e
 	return readResponse(resp)
 }
 
-// limitedBody fails if a body exceeds its limit, instead of truncating it silently.
+// limitedBody is a response body that returns an error when it exceeds its limit, instead of being silently truncated.
 type limitedBody struct {
 	io.ReadCloser
 	remaining int64

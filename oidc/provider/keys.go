@@ -18,19 +18,21 @@ import (
 )
 
 const (
-	maxKeys      = 100 // of one key set
-	maxKeysTried = 16  // keys tried on a token that does not name one
+	maxKeys      = 100 // per key set
+	maxKeysTried = 16  // maximum number of keys to try for a token without a key ID
 	minRSABits   = 2048
 )
 
-// Algorithm is what a signing algorithm asks of its key, and the hash of at_hash and c_hash (Core §3.1.3.6).
+// Algorithm describes a signing algorithm: the type of key that it requires, and the hash function for at_hash and
+// c_hash (OpenID Connect Core §3.1.3.6).
 type Algorithm struct {
 	Hash    crypto.Hash
 	keyType string // "RSA", "EC" or "OKP"
-	curve   string // of EC
+	curve   string // for EC keys only
 }
 
-// LookupAlgorithm is the allow-list: no HMAC, which would need a secret shared with the browser's side, and no "none".
+// LookupAlgorithm returns the named algorithm and reports whether it is allowed. It excludes "none", and also HMAC,
+// which would require a shared secret.
 func LookupAlgorithm(name string) (Algorithm, bool) {
 	switch name {
 	case "RS256", "PS256":
@@ -52,15 +54,15 @@ func LookupAlgorithm(name string) (Algorithm, bool) {
 	}
 }
 
-// verificationKey is a usable public key of a provider.
+// verificationKey is an identity provider's public key that can verify signatures.
 type verificationKey struct {
 	id  string
-	alg string // the only algorithm it is for; empty: any of its kind
+	alg string // if set, the only algorithm that the key may be used with
 	key any    // *rsa.PublicKey, *ecdsa.PublicKey or ed25519.PublicKey
 }
 
-// parseKeys reads a JSON Web Key Set and keeps the keys that may verify a signature; all others are passed over, as
-// RFC 7517 §5 asks, so that one exotic key does not lock everybody out.
+// parseKeys parses a JSON Web Key Set and returns the keys that can verify a signature. It ignores all other keys, as
+// RFC 7517 §5 recommends, so that one unsupported key does not lock out all users.
 func parseKeys(body []byte) ([]verificationKey, error) {
 	var set struct {
 		Keys []json.RawMessage `json:"keys"`
@@ -111,8 +113,9 @@ func parseKey(raw json.RawMessage) (verificationKey, bool) {
 	return verificationKey{id: jwk.KeyID, alg: jwk.Algorithm, key: jwk.Key}, true
 }
 
-// stripCertificate returns a key without its certificate members (RFC 7517 §4.6 to 4.9). They are not used here, and some providers
-// send unparsable ones: with a negative serial number, or in the wrong base64 alphabet.
+// stripCertificate returns a JWK without its certificate members (RFC 7517 §4.6 to 4.9). They are not needed here, and
+// some identity providers send certificates that cannot be parsed, for example with a negative serial number or in the
+// wrong base64 alphabet.
 func stripCertificate(raw json.RawMessage) json.RawMessage {
 	var members map[string]json.RawMessage
 	if json.Unmarshal(raw, &members) != nil {
@@ -128,7 +131,7 @@ func stripCertificate(raw json.RawMessage) json.RawMessage {
 	return stripped
 }
 
-// keyTypeOf names the kind of a public key, empty for anything else, private keys included.
+// keyTypeOf returns the JWK key type of a public key. It returns "" for any other value, including private keys.
 func keyTypeOf(key any) string {
 	switch key.(type) {
 	case *rsa.PublicKey:
@@ -142,7 +145,7 @@ func keyTypeOf(key any) string {
 	}
 }
 
-// matches reports whether the key may verify a token with this header.
+// matches reports whether k may verify a token with the given alg and kid headers.
 func (k *verificationKey) matches(alg, id string) bool {
 	want, ok := LookupAlgorithm(alg)
 	if !ok || keyTypeOf(k.key) != want.keyType || (k.alg != "" && k.alg != alg) || (id != "" && k.id != id) {
@@ -156,16 +159,16 @@ func (k *verificationKey) matches(alg, id string) bool {
 
 var errSignature = errors.New("no key of the provider made this signature")
 
-// KeySet verifies one token; it is the gooidc.KeySet of one call.
+// KeySet implements gooidc.KeySet for verifying a single token.
 type KeySet struct {
 	keys    *document[[]verificationKey]
-	alg, id string // of the token's header
-	Payload []byte // once verified
-	LoadErr error  // why the keys could not be loaded
+	alg, id string // from the token's header
+	Payload []byte // set after successful verification
+	LoadErr error  // set if the keys could not be loaded
 }
 
-// VerifySignature implements gooidc.KeySet. Keys that the provider published since the last look are taken from the ledger, where
-// another node has seen them, or fetched, at most once in 30 seconds.
+// VerifySignature implements gooidc.KeySet. If no cached key verifies the token, it looks for newer keys in the ledger,
+// where another node may have stored them. It then fetches the key set again, at most once every 30 seconds.
 func (s *KeySet) VerifySignature(ctx context.Context, token string) ([]byte, error) {
 	signed, err := jose.ParseSignedCompact(token, []jose.SignatureAlgorithm{jose.SignatureAlgorithm(s.alg)})
 	if err != nil {

@@ -101,7 +101,8 @@ func TestParseKeys(t *testing.T) {
 	}
 }
 
-// TestParseKeys_ignoresInvalidCertificate: a key serves also where its certificate cannot be read, as with a negative serial number.
+// TestParseKeys_ignoresInvalidCertificate checks that a key is usable even if its certificate cannot be parsed, for
+// example because of a negative serial number.
 func TestParseKeys_ignoresInvalidCertificate(t *testing.T) {
 	key, err := rsa.GenerateKey(rand.Reader, 2048)
 	if err != nil {

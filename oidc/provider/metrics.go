@@ -6,14 +6,14 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// Metrics measures how providers answer. Labels come from fixed lists.
+// Metrics holds the Prometheus metrics for requests to identity providers. Label values come from fixed lists.
 type Metrics struct {
 	latency   *prometheus.HistogramVec
 	refreshes *prometheus.CounterVec
 	moved     prometheus.Counter
 }
 
-// NewMetrics registers the metrics, and initializes all of their series.
+// NewMetrics registers the metrics and initializes all of their series.
 func NewMetrics(reg prometheus.Registerer) *Metrics {
 	m := &Metrics{
 		latency: prometheus.NewHistogramVec(prometheus.HistogramOpts{

@@ -16,15 +16,15 @@ import (
 )
 
 const (
-	metadataTTL    = 24 * time.Hour // unless the provider says otherwise, as of keys
+	metadataTTL    = 24 * time.Hour // this and keysTTL apply unless the identity provider specifies a lifetime
 	metadataMaxAge = 7 * 24 * time.Hour
-	keysTTL        = 20 * time.Minute // more than between two runs of the leader's job, so that no other node asks
+	keysTTL        = 20 * time.Minute // longer than the interval of the leader's refresh job, so that other nodes need not fetch
 	keysMaxAge     = 72 * time.Hour
 
-	maxConcurrency = 64 // sign-ins that wait for one provider
+	maxConcurrency = 64 // maximum number of sign-ins waiting for one identity provider
 )
 
-// Metadata is what we read of a discovery document (OpenID Connect Discovery §3).
+// Metadata holds the fields of a discovery document that we use (OpenID Connect Discovery §3).
 type Metadata struct {
 	Issuer                string
 	AuthorizationEndpoint string
@@ -33,10 +33,10 @@ type Metadata struct {
 	EndSessionEndpoint    string
 	KeysURL               string
 	Algorithms            directory.StringList
-	SendsIssuer           bool // RFC 9207
+	SendsIssuer           bool // whether authorization responses include iss (RFC 9207)
 }
 
-// decodeMetadata parses a discovery document. A member of the wrong type counts as absent.
+// decodeMetadata decodes a discovery document without validating it. A member of the wrong type is treated as absent.
 func decodeMetadata(text []byte) (*Metadata, error) {
 	var members map[string]json.RawMessage
 	if err := json.Unmarshal(text, &members); err != nil || members == nil {
@@ -54,16 +54,17 @@ func decodeMetadata(text []byte) (*Metadata, error) {
 	return meta, nil
 }
 
-// Provider is one issuer with what is known about it.
+// Provider holds the cached documents and other state for one issuer.
 type Provider struct {
 	meta     *document[*Metadata]
 	keys     *document[[]verificationKey]
 	slots    chan struct{}
-	skew     atomic.Int64 // seconds by which its clock is ahead of ours, as its last answer says
+	skew     atomic.Int64 // seconds that the issuer's clock is ahead of ours, based on its last response
 	lastUsed time.Time    // guarded by Client.mu
 }
 
-// TryAcquire takes one of the provider's slots; false when too many sign-ins wait for it already.
+// TryAcquire reserves one of the provider's concurrency slots and returns a function that releases it. It returns false
+// if too many sign-ins are already waiting for the identity provider.
 func (p *Provider) TryAcquire() (release func(), ok bool) {
 	select {
 	case p.slots <- struct{}{}:
@@ -73,10 +74,11 @@ func (p *Provider) TryAcquire() (release func(), ok bool) {
 	}
 }
 
-// maxSkew is the largest difference for which a provider's clock is taken into account.
+// maxSkew is the largest clock skew that is compensated for.
 const maxSkew = 5 * time.Minute
 
-// updateSkew reads the provider's clock from a response, which may have come from a cache.
+// updateSkew estimates the identity provider's clock skew from the Date header. It ignores responses that came from a
+// cache.
 func (p *Provider) updateSkew(resp *response, now time.Time) {
 	date, err := http.ParseTime(resp.header.Get("Date"))
 	if skew := date.Sub(now); err == nil && resp.header.Get("Age") == "" && skew.Abs() <= maxSkew {
@@ -84,19 +86,20 @@ func (p *Provider) updateSkew(resp *response, now time.Time) {
 	}
 }
 
-// Clock returns the estimated time at the provider, which checks our signed assertions against its own clock.
+// Clock returns the estimated time at the identity provider, which validates client assertions against its own clock.
 func (p *Provider) Clock(now time.Time) time.Time {
 	return now.Add(time.Duration(p.skew.Load()) * time.Second)
 }
 
-// NewerMetadata returns a newer discovery document than the one that a caller rejected, if there is one. The provider is asked at most
-// every 30 seconds.
+// NewerMetadata tries to fetch a newer discovery document after the caller found the current one insufficient. It
+// contacts the identity provider at most once every 30 seconds, and otherwise returns the current document.
 func (p *Provider) NewerMetadata(ctx context.Context) (*Metadata, error) { return p.meta.getNewer(ctx) }
 
-// KeySet verifies one token, by what its header says of the key.
+// KeySet returns a KeySet for verifying one token with the given alg and kid headers.
 func (p *Provider) KeySet(alg, id string) *KeySet { return &KeySet{keys: p.keys, alg: alg, id: id} }
 
-// parseMetadata reads and checks a discovery document: its issuer must be exactly ours, and its endpoints https.
+// parseMetadata parses and validates a discovery document. Its issuer must match exactly, and its required endpoints
+// must use HTTPS.
 func (f *fetcher) parseMetadata(issuer string, text []byte) (*Metadata, error) {
 	meta, err := decodeMetadata(text)
 	if err != nil {
@@ -114,7 +117,8 @@ func (f *fetcher) parseMetadata(issuer string, text []byte) (*Metadata, error) {
 	return meta, nil
 }
 
-// supportedAlgorithms keeps the algorithms that we verify. A provider that names none signs with RS256 (Discovery §3).
+// supportedAlgorithms returns the advertised algorithms that we can verify. If none are advertised, RS256 is assumed
+// (OpenID Connect Discovery §3).
 func supportedAlgorithms(advertised []string) []string {
 	var algorithms []string
 	for _, algorithm := range advertised {

@@ -11,15 +11,18 @@ import (
 )
 
 const (
-	refreshConcurrency = 4                // providers that are asked at a time
-	metadataRefreshAge = time.Hour        // of a discovery document that is worth asking for again
-	keysRefreshAge     = keysTTL / 2      // of a key set
-	maxRefreshInterval = 17 * time.Minute // until the next run of the job, at the latest
+	refreshConcurrency = 4                // number of identity providers refreshed concurrently
+	metadataRefreshAge = time.Hour        // age at which a discovery document is fetched again
+	keysRefreshAge     = keysTTL / 2      // age at which a key set is fetched again
+	maxRefreshInterval = 17 * time.Minute // longest expected time until the next call to Refresh
 )
 
-// Refresh fetches the documents of every provider with an enabled connection, a few at a time, so that the ledger's copies are recent when a provider
-// fails, and no other node has to fetch them. One node of the region calls it every 15 minutes. It skips documents with a longer cache lifetime, and
-// writes nothing itself; Run does. The error says how many providers did not respond, or that ctx ended.
+// Refresh fetches the documents of every identity provider that has an enabled connection, a few at a time. This keeps
+// the ledger's copies recent in case of an outage, and saves other nodes from fetching them. One node in the region
+// calls Refresh every 15 minutes.
+//
+// It skips documents that stay fresh until the next call. It does not write to the ledger itself, but queues the
+// documents for Run. It returns an error if ctx is done, or one that reports how many identity providers failed.
 func (c *Client) Refresh(ctx context.Context) error {
 	view, err := c.viewer.View(ctx, state.Local())
 	if err != nil {

@@ -13,16 +13,16 @@ import (
 )
 
 const (
-	storeQueueSize       = 64               // documents that wait to be stored; further ones are queued again at their next fetch
-	storeTimeout         = 10 * time.Second // for one of them: as long as a command may wait for a new leader
-	storeAttempts        = 3                // while other nodes keep others
-	maxLoggedConnections = 10               // connections in a log line
+	storeQueueSize       = 64               // if the queue is full, a document is dropped until its next fetch
+	storeTimeout         = 10 * time.Second // per document; as long as a command may wait for a new leader
+	storeAttempts        = 3                // a write is retried if it conflicts with another node's
+	maxLoggedConnections = 10               // per log line
 
-	actor = "oidc" // who wrote it
+	actor = "oidc" // actor of this package's ledger commands
 )
 
-// ledgerStore stores providers' documents in the ledger. So a node that has just started can sign people in while a provider's discovery
-// document and keys are unreachable, and other nodes need not fetch them.
+// ledgerStore stores identity providers' documents in the ledger. This lets a newly started node sign users in while
+// the discovery document and keys are unreachable, and saves other nodes from fetching them.
 type ledgerStore struct {
 	proposer command.Proposer
 	viewer   state.Viewer
@@ -31,16 +31,16 @@ type ledgerStore struct {
 	queue    chan pendingDocument
 
 	mu      sync.Mutex
-	pending map[documentKey]bool // in the queue or under way; guarded by mu
+	pending map[documentKey]bool // queued or being written; guarded by mu
 }
 
-// documentKey identifies one document.
+// documentKey identifies a document in the ledger.
 type documentKey struct {
 	issuer   string
 	document directory.ProviderDocument
 }
 
-// pendingDocument is a document that may be new to the ledger.
+// pendingDocument is a fetched document that may need to be written to the ledger.
 type pendingDocument struct {
 	documentKey
 	rawDocument
@@ -53,11 +53,11 @@ func newLedgerStore(deps *Deps) *ledgerStore {
 	}
 }
 
-// load returns the ledger's copy of a document.
+// load returns the ledger's copy of a document, or the zero value if there is none.
 func (s *ledgerStore) load(ctx context.Context, key documentKey) rawDocument {
 	view, err := s.viewer.View(ctx, state.Local())
 	if err != nil {
-		return rawDocument{} // this node cannot know
+		return rawDocument{} // the local state is unavailable
 	}
 	stored := storedCopy(view, key)
 	if stored.Text == "" {
@@ -73,7 +73,7 @@ func storedCopy(view *state.View, key documentKey) directory.ProviderCopy {
 	return directory.ProviderCopy{}
 }
 
-// logMovedEndpoints reports endpoints that have moved to another host.
+// logMovedEndpoints logs a warning and increments a metric if any endpoint has moved to another host.
 func (s *ledgerStore) logMovedEndpoints(ctx context.Context, issuer string, old, latest rawDocument) {
 	moves := movedEndpoints(old.text, latest.text)
 	view, err := s.viewer.View(ctx, state.Local())
@@ -89,7 +89,7 @@ func (s *ledgerStore) logMovedEndpoints(ctx context.Context, issuer string, old,
 		slog.Any("endpoints", endpoints), slog.Any("connections", connectionIDs(view, issuer)))
 }
 
-// enqueue queues a document that is new to the ledger.
+// enqueue queues a document for writing unless the ledger is already up to date. It never blocks.
 func (s *ledgerStore) enqueue(ctx context.Context, key documentKey, doc rawDocument) {
 	view, err := s.viewer.View(ctx, state.Local())
 	if err != nil || newPutCommand(view, pendingDocument{key, doc}) == nil {
@@ -107,7 +107,8 @@ func (s *ledgerStore) enqueue(ctx context.Context, key documentKey, doc rawDocum
 	}
 }
 
-// newPutCommand returns the command that stores a document; nil if the ledger has it, or cannot store it.
+// newPutCommand returns the command that stores a document. It returns nil if the ledger is up to date or cannot store
+// the document.
 func newPutCommand(view *state.View, doc pendingDocument) *command.PutProvider {
 	stored := storedCopy(view, doc.documentKey)
 	put := &command.PutProvider{
@@ -130,7 +131,8 @@ func newPutCommand(view *state.View, doc pendingDocument) *command.PutProvider {
 	return put
 }
 
-// run writes the queued documents, one at a time, until ctx ends. One that cannot be written is queued again at its next fetch.
+// run writes queued documents one at a time until ctx is done. A document that cannot be written is queued again at its
+// next fetch.
 func (s *ledgerStore) run(ctx context.Context) {
 	for {
 		select {
@@ -142,7 +144,7 @@ func (s *ledgerStore) run(ctx context.Context) {
 	}
 }
 
-// flush writes what waits now.
+// flush writes all queued documents and returns when the queue is empty.
 func (s *ledgerStore) flush(ctx context.Context) {
 	for {
 		select {
@@ -166,7 +168,7 @@ func (s *ledgerStore) write(ctx context.Context, doc pendingDocument) {
 	delete(s.pending, doc.documentKey)
 }
 
-// writeWithRetry replaces the document that this node sees, and retries if another node has written meanwhile.
+// writeWithRetry replaces the ledger's copy of a document, and retries if another node wrote it concurrently.
 func (s *ledgerStore) writeWithRetry(ctx context.Context, doc pendingDocument) error {
 	freshness, err := state.Local(), error(nil)
 	for range storeAttempts {
@@ -190,7 +192,7 @@ func (s *ledgerStore) writeWithRetry(ctx context.Context, doc pendingDocument) e
 	return err
 }
 
-// movedEndpoints lists the endpoints whose host differs between two discovery documents.
+// movedEndpoints returns the endpoints whose host differs between two discovery documents.
 func movedEndpoints(old, latest string) []directory.ProviderMove {
 	before, err := decodeMetadata([]byte(old))
 	if err != nil {
@@ -216,7 +218,7 @@ func movedEndpoints(old, latest string) []directory.ProviderMove {
 	return moves
 }
 
-// hostOf returns the host and port of an address, cut to what the ledger takes.
+// hostOf returns the host and port of a URL, truncated to the maximum length that the ledger stores.
 func hostOf(address string) string {
 	u, err := url.Parse(address)
 	if err != nil {
@@ -225,7 +227,7 @@ func hostOf(address string) string {
 	return directory.Truncate(u.Host, directory.MaxProviderHost)
 }
 
-// connectionIDs lists the ids of connections to an issuer, some of them.
+// connectionIDs returns the IDs of up to maxLoggedConnections connections to an issuer.
 func connectionIDs(view *state.View, issuer string) []directory.ConnectionID {
 	var ids []directory.ConnectionID
 	for connection := range view.ConnectionsTo(issuer) {

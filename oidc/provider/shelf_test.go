@@ -22,7 +22,7 @@ func newLedger(t *testing.T) *fsmtest.Ledger {
 	return ledger
 }
 
-// newClient is a node's.
+// newClient returns a Client that acts as one node of the given ledger.
 func newClient(ledger *fsmtest.Ledger) *Client {
 	return New(Deps{
 		Proposer: ledger, Viewer: ledger, Now: ledger.Now, Logger: slog.New(slog.DiscardHandler),
@@ -30,7 +30,8 @@ func newClient(ledger *fsmtest.Ledger) *Client {
 	})
 }
 
-// TestLedgerStore_limitsQueue: one document waits once, and what is over the bound is let go.
+// TestLedgerStore_limitsQueue checks that a document is queued only once, and that documents over the size limit or the
+// queue limit are dropped.
 func TestLedgerStore_limitsQueue(t *testing.T) {
 	ledger := newLedger(t)
 	store := newClient(ledger).store
@@ -62,7 +63,8 @@ func TestLedgerStore_limitsQueue(t *testing.T) {
 	}
 }
 
-// TestLedgerStore_keepsNewerDocument: of documents that two nodes write at once the later one is kept, with what it moved from the other.
+// TestLedgerStore_keepsNewerDocument checks that if two nodes write a document concurrently, the newer one is stored,
+// along with the endpoints that moved between the two.
 func TestLedgerStore_keepsNewerDocument(t *testing.T) {
 	ledger := newLedger(t)
 	one, two := newClient(ledger).store, newClient(ledger).store
@@ -89,7 +91,7 @@ func TestLedgerStore_keepsNewerDocument(t *testing.T) {
 	if p.Metadata.Text != second.text || len(p.Moves) != 1 || p.Moves[0].From != "one.example" || p.Moves[0].To != "two.example" {
 		t.Errorf("the ledger has %+v, moves %+v", p.Metadata, p.Moves)
 	}
-	one.enqueue(t.Context(), key, first) // late, and older
+	one.enqueue(t.Context(), key, first) // the older document arrives late
 	one.flush(t.Context())
 	if current, _ := ledger.FSM.View().Provider(issuer); current.Version != p.Version {
 		t.Errorf("an older document took the newer one's place: %+v", current)

@@ -1,9 +1,7 @@
-// Package filter reads the filter and path language of RFC 7644 §3.4.2.2 and
-// §3.5.2, resolves every name against a resource type, and reports whether a
-// resource matches. It never guesses: a filter that cannot be evaluated exactly
-// is an error, never "everything" or "nothing".
+// Package filter parses the filter and path syntax of RFC 7644 §3.4.2.2 and §3.5.2, resolves attribute names against a
+// resource type, and matches resources against filters. It never guesses: a filter that cannot be evaluated exactly is
+// an error, instead of matching everything or nothing.
 //
-// Two points the RFC leaves open: ne is the opposite of eq, so it matches
-// resources that lack the attribute; and a value that is a list satisfies an
-// operator when one of its elements does.
+// The package settles two points that the RFC leaves open. First, ne is the negation of eq, so it matches resources
+// that lack the attribute. Second, a multi-valued attribute satisfies an operator if any of its values does.
 package filter

@@ -6,7 +6,7 @@ import (
 	"domicile/scim/schema"
 )
 
-// withCustomSchemas returns a resource type with schemas of an organization's own, whose URNs are prefixes of each other.
+// withCustomSchemas returns rt extended with custom schemas whose URNs are prefixes of each other.
 func withCustomSchemas(t testing.TB, rt *schema.ResourceType) *schema.ResourceType {
 	t.Helper()
 	var extensions []schema.Extension
@@ -71,7 +71,7 @@ func TestExtensions(t *testing.T) {
 	}
 }
 
-// What was tolerated of a filter or path is told.
+// TestParse_reportsQuirks checks that the parsers return the quirks that they tolerated.
 func TestParse_reportsQuirks(t *testing.T) {
 	tests := []struct{ text, want string }{
 		{`userName eq "J" and active eq true`, ""},

@@ -8,7 +8,7 @@ import (
 	"domicile/scim/scimtest"
 )
 
-// sampleUsers are resources for filters to be tried on.
+// sampleUsers returns resources to match filters against.
 func sampleUsers(t testing.TB) []schema.Object {
 	t.Helper()
 	list := []schema.Object{{}}
@@ -27,8 +27,8 @@ func sampleUsers(t testing.TB) []schema.Object {
 	return list
 }
 
-// FuzzFilter: every text is a filter or a protocol error; the canonical spelling of a filter is stable, reads back, and
-// means the same.
+// FuzzFilter checks that every input either parses or causes a SCIM error, and that the canonical form of a filter
+// parses back to an equivalent filter with the same canonical form.
 func FuzzFilter(f *testing.F) {
 	for _, text := range append(scimtest.Corpus(f).Filters, scimtest.FuzzSeeds(scimtest.HostileFilters())...) {
 		f.Add(text)
@@ -58,15 +58,15 @@ func FuzzFilter(f *testing.F) {
 	})
 }
 
-// isTooDeep tells that a text nests more than is allowed.
+// isTooDeep reports whether err is the error for too many levels of nesting.
 func isTooDeep(err error) bool { return strings.Contains(err.Error(), "levels") }
 
 func isFilterError(err error) bool {
 	return err == nil || scimType(err) == schema.InvalidFilter || scimType(err) == schema.Sensitive
 }
 
-// checkRoundTrip prints a filter and reads it back. The canonical spelling may be longer than the limits allow, as it writes names
-// in full and brackets around what precedence would group.
+// checkRoundTrip formats a filter, parses it again, and compares the results. It bypasses the length and depth limits,
+// which the canonical form may exceed because it uses full names and explicit parentheses.
 func checkRoundTrip(t *testing.T, rt *schema.ResourceType, n Node, objects []schema.Object) {
 	t.Helper()
 	text := n.String()
@@ -86,7 +86,8 @@ func checkRoundTrip(t *testing.T, rt *schema.ResourceType, n Node, objects []sch
 	}
 }
 
-// FuzzPath: every text is a path or a protocol error; the canonical spelling is stable.
+// FuzzPath checks that every input either parses or causes a SCIM error, and that the canonical form of a path is
+// stable.
 func FuzzPath(f *testing.F) {
 	for _, text := range append(scimtest.Corpus(f).Paths, scimtest.FuzzSeeds(scimtest.HostilePaths())...) {
 		f.Add(text)
@@ -114,7 +115,7 @@ func FuzzPath(f *testing.F) {
 	})
 }
 
-// TestHostile: the readers refuse what is hostile, and bear what only looks so.
+// TestHostile checks that the parsers reject hostile input, and accept filters that only look hostile.
 func TestHostile(t *testing.T) {
 	user := schema.User()
 	for _, d := range []schema.Dialect{schema.Interop(), schema.Strict()} {

@@ -8,19 +8,19 @@ import (
 	"domicile/scim/schema"
 )
 
-// The limits of one filter or path. Beyond them it is refused, never cut.
+// Limits of a filter or path. Input that exceeds them is rejected, never truncated.
 const (
 	MaxLength = 8 << 10 // bytes
 	MaxDepth  = 16      // levels of ( ), not and [ ]
 	MaxTerms  = 100     // comparisons
 )
 
-// lexer walks over the text of a filter or path.
+// lexer scans the text of a filter or path.
 type lexer struct {
 	text     string
 	pos      int
-	scimType string // of errors: invalidFilter or invalidPath
-	label    string // the word for the text in errors
+	scimType string // scimType of errors: invalidFilter or invalidPath
+	label    string // how error messages refer to the text
 }
 
 func (l *lexer) errorf(format string, args ...any) error {
@@ -32,8 +32,8 @@ func (l *lexer) errorfAt(pos int, format string, args ...any) error {
 	return schema.NewError(l.scimType, "", "%s, at character %d: %s", l.label, at, fmt.Sprintf(format, args...))
 }
 
-// validate refuses a text that is too long, not UTF-8, or holds control characters,
-// which a JSON string may only hold escaped.
+// validate rejects text that is too long, is not valid UTF-8, or contains control characters, which must be escaped in
+// a JSON string.
 func (l *lexer) validate() error {
 	if len(l.text) > MaxLength {
 		return schema.NewError(l.scimType, "", "%s has %d bytes; at most %d are allowed", l.label, len(l.text), MaxLength)
@@ -55,7 +55,7 @@ func (l *lexer) skipSpace() {
 
 func (l *lexer) atEnd() bool { return l.pos == len(l.text) }
 
-// accept takes the byte if it is next.
+// accept consumes the next byte if it is c, and reports whether it did.
 func (l *lexer) accept(c byte) bool {
 	if l.pos < len(l.text) && l.text[l.pos] == c {
 		l.pos++
@@ -64,7 +64,7 @@ func (l *lexer) accept(c byte) bool {
 	return false
 }
 
-// acceptKeyword takes the word, in any letter case, if it is next as a whole word.
+// acceptKeyword consumes word if it is the next whole word, ignoring case, and reports whether it did.
 func (l *lexer) acceptKeyword(word string) bool {
 	rest := l.text[l.pos:]
 	if len(rest) < len(word) || !strings.EqualFold(rest[:len(word)], word) {
@@ -82,7 +82,7 @@ func isNameByte(c byte) bool {
 		c == '_' || c == '-' || c == '$' || c == '.' || c == ':'
 }
 
-// scanName takes an attribute name, with its URN if rt knows it.
+// scanName consumes an attribute name, including a schema URN prefix that rt knows.
 func (l *lexer) scanName(rt *schema.ResourceType) string {
 	start := l.pos
 	if rt != nil {
@@ -116,14 +116,14 @@ func (l *lexer) scanString() (v any, text string, err error) {
 	return nil, "", l.errorfAt(start, "the string is not closed by a double quote")
 }
 
-// The marks that word processors make of the two plain quotation marks.
+// Typographic quotation marks that word processors substitute for " and '.
 const (
 	doubleQuotes = "“”„‟«»″＂"
 	singleQuotes = "‘’‚‛‹›′"
 )
 
-// scanTypographicString takes a string between marks of a word processor, which may have
-// left one of the two as it was. ok is false where none begins, or none ends.
+// scanTypographicString consumes a string in typographic quotation marks. The closing mark may be a plain one, because
+// word processors do not always replace both. If no complete string of this kind follows, ok is false.
 func (l *lexer) scanTypographicString() (text string, ok bool) {
 	first, size := utf8.DecodeRuneInString(l.text[l.pos:])
 	for _, marks := range []string{doubleQuotes + `"`, singleQuotes + "'"} {
@@ -142,7 +142,7 @@ func (l *lexer) scanTypographicString() (text string, ok bool) {
 		_, last := utf8.DecodeRuneInString(inner[end:])
 		l.pos += size + end + last
 		text, _ = v.(string)
-		return strings.Trim(text, "\u00a0\u202f"), true // French puts such blanks within
+		return strings.Trim(text, "\u00a0\u202f"), true // French typography puts no-break spaces inside quotation marks
 	}
 	return "", false
 }

@@ -9,13 +9,12 @@ import (
 	"domicile/scim/schema"
 )
 
-// Match reports whether a resource satisfies a filter. The Object must hold what
-// the filter mentions (see Members): id, meta, members and groups are matched
-// only if they are there.
+// Match reports whether a resource matches a filter. The object must contain the attributes that the filter uses (see
+// Attributes). In particular, the caller must add id, meta, members and groups if they are needed.
 func Match(n Node, o schema.Object) bool { return n.match(o) }
 
-// MatchElement reports whether one element of a multi-valued attribute satisfies
-// the filter within brackets. An element of a simple list is its own "value".
+// MatchElement reports whether one element of a multi-valued attribute matches a value filter, which is the filter in
+// brackets. A simple value is treated as its own "value" sub-attribute.
 func MatchElement(n Node, element any) bool {
 	o, ok := element.(schema.Object)
 	if !ok {
@@ -46,7 +45,7 @@ func (n Not) match(o schema.Object) bool { return !n.Node.match(o) }
 
 func (n Present) match(o schema.Object) bool { return isPresent(n.Ref, o) }
 
-// isPresent is the meaning of pr.
+// isPresent implements the pr operator.
 func isPresent(ref schema.Ref, o schema.Object) bool {
 	return anyValue(ref, o, func(v any) bool { return !ref.Target().IsEmpty(v) })
 }
@@ -59,7 +58,7 @@ func (n Compare) match(o schema.Object) bool {
 	if n.Value == nil {
 		return isPresent(n.Ref, o) == (n.Op == Ne)
 	}
-	if n.Value == false && n.Ref.URN == "" && n.Ref.Attr.Name == "primary" { // an element that does not say is not primary (RFC 7643 §2.4)
+	if n.Value == false && n.Ref.URN == "" && n.Ref.Attr.Name == "primary" { // primary defaults to false (RFC 7643 §2.4)
 		return schema.IsPrimary(o) == (n.Op == Ne)
 	}
 	if n.Op == Ne {
@@ -68,9 +67,9 @@ func (n Compare) match(o schema.Object) bool {
 	return anyValue(n.Ref, o, func(v any) bool { return n.matchValue(n.Op, v) })
 }
 
-// StringAttribute returns the stored attribute whose one text decides a comparison, by Holds:
-// a resource without it does not match. ok is false for comparisons that look at
-// more.
+// StringAttribute returns the attribute's name if the comparison only depends on one stored, single-valued string
+// attribute. The caller can then evaluate it with MatchString; a resource without the attribute does not match. For all
+// other comparisons, ok is false.
 func (n Compare) StringAttribute() (attribute string, ok bool) {
 	a := n.Ref.Attr
 	_, isText := n.Value.(string)
@@ -78,10 +77,10 @@ func (n Compare) StringAttribute() (attribute string, ok bool) {
 	return a.Name, ok
 }
 
-// MatchString compares a text with the operand.
+// MatchString reports whether a string value satisfies the comparison.
 func (n Compare) MatchString(text string) bool { return n.matchValue(n.Op, text) }
 
-// anyValue reports whether the test holds for one of the values that ref leads to.
+// anyValue reports whether test returns true for any value of the attribute that ref refers to.
 func anyValue(ref schema.Ref, o schema.Object, test func(any) bool) bool {
 	if ref.URN != "" {
 		o, _ = o[ref.URN].(schema.Object)
@@ -111,7 +110,7 @@ func testValue(sub *schema.Attribute, v any, test func(any) bool) bool {
 	return ok && test(inner)
 }
 
-// matchValue compares one stored value with the operand.
+// matchValue reports whether a stored value satisfies op with the comparison's operand.
 func (n Compare) matchValue(op Op, v any) bool {
 	switch stored := v.(type) {
 	case bool:
@@ -147,7 +146,7 @@ func compareText(op Op, stored, operand string) bool {
 	return satisfiesOrder(op, cmp.Compare(stored, operand))
 }
 
-// satisfiesOrder applies an operator to the outcome of a comparison.
+// satisfiesOrder reports whether the result of a three-way comparison satisfies op.
 func satisfiesOrder(op Op, order int) bool {
 	switch op {
 	case Eq:
@@ -164,15 +163,15 @@ func satisfiesOrder(op Op, order int) bool {
 	return false
 }
 
-// compareNumbers is exact for integers and as exact as float64 otherwise.
+// compareNumbers compares integers exactly, and other numbers with float64 precision.
 func compareNumbers(a, b json.Number) int {
 	x, errX := strconv.ParseInt(a.String(), 10, 64)
 	y, errY := strconv.ParseInt(b.String(), 10, 64)
 	if errX == nil && errY == nil {
 		return cmp.Compare(x, y)
 	}
-	// Both passed the number grammar, so an error is only a value out of range,
-	// for which ParseFloat gives the infinity of the right sign.
+	// Both numbers are syntactically valid, so the only possible error is a value out of range, for which ParseFloat
+	// returns an infinity with the correct sign.
 	fx, _ := strconv.ParseFloat(a.String(), 64)
 	fy, _ := strconv.ParseFloat(b.String(), 64)
 	return cmp.Compare(fx, fy)

@@ -12,7 +12,7 @@ import (
 // Op is a comparison operator of RFC 7644 Table 3.
 type Op uint8
 
-// The comparison operators. pr is not one: see Present.
+// The comparison operators. The pr operator is represented by Present.
 const (
 	Eq Op = iota
 	Ne
@@ -30,43 +30,43 @@ var opNames = [...]string{"eq", "ne", "co", "sw", "ew", "gt", "ge", "lt", "le"}
 // String returns the operator as written in a filter.
 func (op Op) String() string { return opNames[op] }
 
-// IsSubstring tells that what matches has the operand in it.
+// IsSubstring reports whether op is co, sw or ew, which match values that contain the operand.
 func (op Op) IsSubstring() bool { return op == Co || op == Sw || op == Ew }
 
 func (op Op) isOrdering() bool { return op >= Gt }
 
-// Node is a parsed filter: And, Or, Not, Compare, Present or ValuePath. It is
-// immutable. String gives the canonical spelling, which parses to an equal Node.
+// Node is a parsed filter: And, Or, Not, Compare, Present or ValuePath. It is immutable. String returns the canonical
+// form, which parses to an equal Node.
 type Node interface {
 	String() string
 	match(o schema.Object) bool
 }
 
-// And holds when all its parts hold.
+// And matches if all of its operands match.
 type And []Node
 
-// Or holds when one of its parts holds.
+// Or matches if any of its operands matches.
 type Or []Node
 
-// Not holds when its part does not.
+// Not matches if its operand does not match.
 type Not struct{ Node Node }
 
-// Present is the operator pr: the attribute has a value that is not empty.
+// Present is the pr operator. It matches if the attribute has a non-empty value.
 type Present struct{ Ref schema.Ref }
 
-// Compare is one comparison. Value is a string, bool, json.Number, or nil for
-// null. The Ref of a comparison within brackets is relative to the element.
+// Compare compares an attribute with a value. Value is a string, a bool, a json.Number, or nil for null. Inside a value
+// filter, Ref is relative to the element.
 type Compare struct {
 	Ref   schema.Ref
 	Op    Op
 	Value any
 
-	// folded and when are the operand, prepared for comparing.
+	// folded and when hold the operand as a normalized string and as a parsed time.
 	folded string
 	when   time.Time
 }
 
-// setString makes a text the operand.
+// setString sets the operand to a string, and case-folds it unless the attribute is caseExact.
 func (n *Compare) setString(text string) {
 	n.Value, n.folded = text, text
 	if !n.Ref.Target().CaseExact {
@@ -74,8 +74,7 @@ func (n *Compare) setString(text string) {
 	}
 }
 
-// ValuePath holds when one element of a multi-valued attribute satisfies the
-// filter in the brackets.
+// ValuePath matches if any element of a multi-valued attribute matches the filter in brackets.
 type ValuePath struct {
 	Ref    schema.Ref
 	Filter Node

@@ -9,17 +9,16 @@ import (
 	"domicile/scim/schema"
 )
 
-// Parse reads a filter for one resource type. Every name must be an attribute
-// of the type and every comparison must make sense for its data type; otherwise
-// the error is an invalidFilter that names the position. Naming a secret gives
-// sensitive. The list is what was tolerated.
+// Parse parses a filter for one resource type, and also returns the quirks that it tolerated. Every name must be an
+// attribute of the resource type, and every comparison must be valid for the attribute's data type. Otherwise, Parse
+// returns an invalidFilter error with the position. Filtering on an attribute that is never returned causes an error
+// with the scimType sensitive.
 func Parse(rt *schema.ResourceType, text string, d schema.Dialect) (Node, []schema.QuirkUse, error) {
 	return parse([]*schema.ResourceType{rt}, text, d)
 }
 
-// ParseRoot reads a filter for a query across resource types (RFC 7644
-// §3.4.2.1) and returns one Node for each. An attribute that only other types
-// have is one without a value.
+// ParseRoot parses a filter for a query across resource types (RFC 7644 §3.4.2.1), and returns one Node for each type.
+// An attribute that only exists in other types is treated as having no value.
 func ParseRoot(types []*schema.ResourceType, text string, d schema.Dialect) ([]Node, []schema.QuirkUse, error) {
 	nodes := make([]Node, len(types))
 	var quirks schema.Quirks
@@ -41,7 +40,7 @@ func parse(types []*schema.ResourceType, text string, d schema.Dialect) (Node, [
 	return n, p.Quirks, err
 }
 
-// parseFilter reads the text to its end.
+// parseFilter parses the entire input as a filter.
 func (p *parser) parseFilter() (Node, error) {
 	if err := p.validate(); err != nil {
 		return nil, err
@@ -61,13 +60,12 @@ func (p *parser) parseFilter() (Node, error) {
 	return n, nil
 }
 
-// parser is a recursive-descent parser; grouping binds tighter than not, not
-// tighter than and, and tighter than or.
+// parser is a recursive-descent parser. From highest to lowest, the precedence is: parentheses, "not", "and", "or".
 type parser struct {
 	lexer
 	schema.Lenience
 	types []*schema.ResourceType
-	// element is the attribute whose brackets are being read, or nil.
+	// element is the attribute whose value filter is being parsed, or nil outside of brackets.
 	element *schema.Attribute
 	depth   int
 	terms   int
@@ -120,7 +118,7 @@ func (p *parser) parseUnary() (Node, error) {
 	return p.parseTerm()
 }
 
-// parseGroup reads what is within brackets whose opening one was taken.
+// parseGroup parses an expression in parentheses or brackets. The opening one has already been consumed.
 func (p *parser) parseGroup(closing byte, inner func() (Node, error)) (Node, error) {
 	opened := p.pos - 1
 	p.depth++
@@ -169,8 +167,8 @@ func (p *parser) typeForNames() *schema.ResourceType {
 	return p.types[0]
 }
 
-// resolve finds the attribute that a name means: within brackets a
-// sub-attribute, otherwise one of the resource type.
+// resolve looks up an attribute name. Inside brackets, the name refers to a sub-attribute of the element. Otherwise, it
+// refers to an attribute of the resource type.
 func (p *parser) resolve(start int, name string) (schema.Ref, error) {
 	if p.element != nil {
 		if sub := p.elementAttribute(p.element, name); sub != nil {
@@ -191,13 +189,13 @@ func (p *parser) resolve(start int, name string) (schema.Ref, error) {
 	return schema.Ref{}, p.errorfAt(start, "%s", p.types[0].ExplainUnresolved(name))
 }
 
-// isSecret reports whether a value, or what it is part of, is never shown.
+// isSecret reports whether an attribute or its parent attribute is never returned.
 func isSecret(ref schema.Ref) bool {
 	return ref.Attr.Returned == schema.ReturnedNever || ref.Target().Returned == schema.ReturnedNever
 }
 
-// elementAttribute finds a sub-attribute, which may be named with its attribute
-// before it. The elements of a simple list have one that is called value.
+// elementAttribute returns the sub-attribute of a with the given name, which may be qualified with the name of a. The
+// elements of a simple multi-valued attribute have one implicit sub-attribute, "value".
 func (p *parser) elementAttribute(a *schema.Attribute, name string) *schema.Attribute {
 	if sub := a.Sub(name); sub != nil {
 		return sub
@@ -213,9 +211,8 @@ func (p *parser) elementAttribute(a *schema.Attribute, name string) *schema.Attr
 	return &value
 }
 
-// parseValuePath reads what follows attribute[, up to the closing bracket, and the
-// sub-attribute comparison that may follow it, which applies to the same
-// element.
+// parseValuePath parses a value filter after its opening bracket. It also parses a sub-attribute comparison after the
+// closing bracket, if there is one, which applies to the same element.
 func (p *parser) parseValuePath(start int, ref schema.Ref) (Node, error) {
 	if p.element != nil || ref.Sub != nil {
 		return nil, p.errorfAt(p.pos-1, "brackets may only follow an attribute, and not within brackets")
@@ -245,21 +242,21 @@ func (p *parser) parseValuePath(start int, ref schema.Ref) (Node, error) {
 	return ValuePath{Ref: ref, Filter: And{n, condition}}, nil
 }
 
-// atOperator reports whether an operator is next.
+// atOperator reports whether the next word is an operator, without consuming it.
 func (p *parser) atOperator() bool {
 	start := p.pos
 	defer func() { p.pos = start }()
 	return slices.ContainsFunc(append(opNames[:], "pr"), p.acceptKeyword)
 }
 
-// parseValueFilter reads the filter on the elements of an attribute.
+// parseValueFilter parses the filter in brackets that selects elements of a.
 func (p *parser) parseValueFilter(a *schema.Attribute) (Node, error) {
 	p.element = a
 	defer func() { p.element = nil }()
 	return p.parseGroup(']', p.parseOr)
 }
 
-// parseComparison reads the operator and operand that follow an attribute.
+// parseComparison parses the operator and operand that follow an attribute.
 func (p *parser) parseComparison(start int, ref schema.Ref) (Node, error) {
 	p.skipSpace()
 	opStart := p.pos
@@ -283,7 +280,7 @@ func (p *parser) parseComparison(start int, ref schema.Ref) (Node, error) {
 	return n, nil
 }
 
-// fullName is the full name of what is compared, also within brackets.
+// fullName returns the path of an attribute. Inside brackets, it includes the name of the parent attribute.
 func (p *parser) fullName(ref schema.Ref) string {
 	if p.element == nil {
 		return ref.String()
@@ -291,8 +288,8 @@ func (p *parser) fullName(ref schema.Ref) string {
 	return p.element.Name + "." + ref.String()
 }
 
-// parseOperand takes the literal that ref is compared with. text is what was written, without quotes; v is its
-// JSON value, a string for an unquoted word.
+// parseOperand parses the literal that ref is compared with. It returns the JSON value, which is a string for an
+// unquoted word, and the literal's text without quotes.
 func (p *parser) parseOperand(ref schema.Ref) (v any, text string, err error) {
 	start := p.pos
 	if p.atEnd() {
@@ -332,11 +329,11 @@ func (p *parser) parseOperand(ref schema.Ref) (v any, text string, err error) {
 	return text, text, nil
 }
 
-// invalidUnquotedChars are characters that show that a value without quotes was quoted or filled in by other rules. An empty result
-// would be the wrong answer to such a filter.
+// invalidUnquotedChars are characters that suggest that an unquoted value was quoted with another syntax, or contains
+// an unexpanded placeholder. Such a filter is rejected, because an empty result would be misleading.
 const invalidUnquotedChars = "%&;{}<>`´" + doubleQuotes + singleQuotes
 
-// newComparison checks that a comparison makes sense and prepares its operand.
+// newComparison checks that the operator and operand are valid for the attribute's type, and returns the comparison.
 func (p *parser) newComparison(ref schema.Ref, op Op, v any, text string) (Node, error) {
 	if a := ref.Target(); a.Type == schema.TypeComplex {
 		value := a.Sub("value")
@@ -381,7 +378,7 @@ func (p *parser) newComparison(ref schema.Ref, op Op, v any, text string) (Node,
 		}
 		normalized, isExact := schema.FormatTime(text, at)
 		if !isExact {
-			p.Tolerate(schema.LooseTime, p.fullName(ref)) // to note it: a question changes nothing, so every profile reads it
+			p.Tolerate(schema.LooseTime, p.fullName(ref)) // only records the quirk; a query changes nothing, so every profile accepts it
 		}
 		n.setString(normalized)
 		n.when = at

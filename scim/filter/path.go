@@ -6,16 +6,16 @@ import (
 	"domicile/scim/schema"
 )
 
-// Path is the target of a PATCH operation (RFC 7644 §3.5.2):
-// attribute, attribute.sub, attribute[filter], attribute[filter].sub, each with
-// or without a schema's URN, or an extension's URN alone (Attr is nil).
+// Path is the target of a PATCH operation (RFC 7644 §3.5.2). It has the form attribute, attribute.sub,
+// attribute[filter] or attribute[filter].sub, optionally prefixed with a schema URN. It may also be just the URN of an
+// extension, in which case Attr is nil.
 type Path struct {
 	schema.Ref
-	// Filter is what stands in the brackets, or nil.
+	// Filter is the value filter in brackets, or nil if there is none.
 	Filter Node
 }
 
-// String returns the canonical spelling.
+// String returns the path in canonical form.
 func (p Path) String() string {
 	if p.Filter == nil {
 		return p.Ref.String()
@@ -27,8 +27,8 @@ func (p Path) String() string {
 	return text
 }
 
-// ParsePath reads the path of a PATCH operation. Errors are invalidPath, or
-// invalidFilter for what is within brackets. The list is what was tolerated.
+// ParsePath parses the path of a PATCH operation, and also returns the quirks that it tolerated. Errors have the
+// scimType invalidPath, or invalidFilter if they are inside the brackets.
 func ParsePath(rt *schema.ResourceType, text string, d schema.Dialect) (Path, []schema.QuirkUse, error) {
 	text = strings.Trim(text, " \t")
 	p := parser{types: []*schema.ResourceType{rt}, Lenience: schema.Lenience{Dialect: d}, lexer: lexer{text: text, scimType: schema.InvalidPath, label: "path " + schema.Quote(text)}}
@@ -61,7 +61,7 @@ func (p *parser) parsePath(rt *schema.ResourceType) (Path, error) {
 	return path, nil
 }
 
-// parsePathFilter reads what follows attribute[ in a path.
+// parsePathFilter parses the rest of a path after the opening bracket.
 func (p *parser) parsePathFilter(path *Path) error {
 	if path.Attr == nil || path.Sub != nil || !path.Attr.MultiValued {
 		return p.errorfAt(p.pos-1, "only a multi-valued attribute can have a filter")

@@ -6,12 +6,12 @@ import (
 	"domicile/scim/schema"
 )
 
-// FindEquality finds a condition attribute eq "text" that every match must satisfy:
-// the filter itself, or a part of its top-level and, also within brackets. When
-// paths are given, only they count, and the one named first is preferred, so
-// that the caller can name its indexes in order of selectivity. path is
-// canonical: userName, emails.value, urn:…:User:manager.value. value is as the
-// client wrote it; compare it under the attribute's letter case rule.
+// FindEquality finds a comparison of the form attribute eq "text" that every match must satisfy. It can be the filter
+// itself or a term of a top-level "and", including one inside brackets. If paths are given, only those are considered,
+// and earlier ones are preferred, so that the caller can list its indexes in order of selectivity.
+//
+// The returned path is canonical, such as userName, emails.value or urn:…:User:manager.value. The value is returned as
+// the client wrote it, so the caller must apply the attribute's caseExact rule.
 func FindEquality(n Node, paths ...string) (path, value string, ok bool) {
 	found := appendEqualities(n, "", nil)
 	if len(paths) == 0 && len(found) > 0 {
@@ -45,16 +45,16 @@ func appendEqualities(n Node, prefix string, out []equality) []equality {
 	return out
 }
 
-// Equal is the filter attribute eq "text".
+// Equal returns the filter attribute eq "text".
 func Equal(a *schema.Attribute, text string) Compare {
 	n := Compare{Ref: schema.Ref{Attr: a}, Op: Eq}
 	n.setString(text)
 	return n
 }
 
-// Values returns the operands of a filter that is nothing but name eq "a", or
-// several of them joined by or: the shape of members[value eq "a" or value eq
-// "b"]. Joined by and, those that all parts name are left.
+// Values returns the values that a filter selects, if it consists only of comparisons of the form name eq "a", as in
+// members[value eq "a" or value eq "b"]. Comparisons joined by "or" yield the union of their values, and those joined
+// by "and" yield the intersection.
 func Values(n Node, name string) (values []string, ok bool) {
 	switch n := n.(type) {
 	case Or:
@@ -88,7 +88,7 @@ func Values(n Node, name string) (values []string, ok bool) {
 	return nil, false
 }
 
-// CountTerms counts the comparisons of a filter.
+// CountTerms returns the number of comparisons in a filter.
 func CountTerms(n Node) int {
 	sum := func(nodes []Node) (total int) {
 		for _, child := range nodes {
@@ -109,7 +109,7 @@ func CountTerms(n Node) int {
 	return 1
 }
 
-// Attributes lists what of a resource a filter looks at, each once: names of common
+// Attributes returns the top-level keys of a resource that a filter uses, without duplicates. These are names of common
 // and core attributes, and URNs of extensions.
 func Attributes(n Node) []string {
 	var names []string
@@ -143,7 +143,7 @@ func Attributes(n Node) []string {
 	return names
 }
 
-// topLevelKey is the member of a resource that a path leads into.
+// topLevelKey returns the top-level key of a resource under which the attribute is stored.
 func topLevelKey(ref schema.Ref) string {
 	if ref.URN != "" {
 		return ref.URN

@@ -9,16 +9,14 @@ import (
 	"domicile/scim/schema"
 )
 
-// Sort is the order a client asked for (RFC 7644 §3.4.2.3). The zero value has
-// no order: all keys are equal.
+// Sort is the sort order of a query (RFC 7644 §3.4.2.3). The zero value means no sorting: all keys are equal.
 type Sort struct {
 	ref        schema.Ref
 	descending bool
 }
 
-// ParseSort reads sortBy and sortOrder. An empty sortBy gives the zero Sort, an
-// empty sortOrder is ascending. Errors are invalidPath for an unknown attribute
-// and invalidValue for an unknown order.
+// ParseSort parses the sortBy and sortOrder parameters. It returns the zero Sort if sortBy is empty, and sortOrder
+// defaults to ascending. The error is invalidPath for an unknown attribute, and invalidValue for an unknown order.
 func ParseSort(rt *schema.ResourceType, sortBy, sortOrder string) (Sort, error) {
 	if sortBy == "" {
 		return Sort{}, nil
@@ -39,11 +37,10 @@ func ParseSort(rt *schema.ResourceType, sortBy, sortOrder string) (Sort, error) 
 	return s, nil
 }
 
-// IsZero tells that no order was asked for.
+// IsZero reports whether no sorting was requested.
 func (s Sort) IsZero() bool { return s.ref.Attr == nil }
 
-// Attribute is what of a resource the order looks at, as in Members; empty where no
-// order was asked for.
+// Attribute returns the top-level key of a resource that the sort order uses (see Attributes), or "" for the zero Sort.
 func (s Sort) Attribute() string {
 	if s.IsZero() {
 		return ""
@@ -51,7 +48,7 @@ func (s Sort) Attribute() string {
 	return topLevelKey(s.ref)
 }
 
-// String returns the order in canonical form, to bind a cursor to.
+// String returns the sort order in canonical form. Cursors are bound to this string.
 func (s Sort) String() string {
 	if s.IsZero() {
 		return ""
@@ -62,15 +59,15 @@ func (s Sort) String() string {
 	return s.ref.String() + " ascending"
 }
 
-// Key is what a resource is sorted by.
+// Key is the sort key of a resource.
 type Key struct {
 	present bool
 	number  float64
 	text    string
 }
 
-// Key takes a resource's sort key: of a multi-valued attribute the primary
-// value, or else the first.
+// Key returns the sort key of a resource. For a multi-valued attribute, it uses the primary value, or the first value
+// if none is primary.
 func (s Sort) Key(o schema.Object) Key {
 	if s.IsZero() {
 		return Key{}
@@ -86,8 +83,7 @@ func (s Sort) Key(o schema.Object) Key {
 	return s.keyForValue(v)
 }
 
-// MinimalObject returns the smallest resource that has the same key as o: what a cursor
-// carries of it.
+// MinimalObject returns the smallest resource that has the same sort key as o, for storing in a cursor.
 func (s Sort) MinimalObject(o schema.Object) schema.Object {
 	if s.IsZero() {
 		return schema.Object{}
@@ -114,7 +110,7 @@ func (s Sort) MinimalObject(o schema.Object) schema.Object {
 	return sample
 }
 
-// sortValue is what stands for a value under an order.
+// sortValue returns the value to sort by: the preferred element if v is a list, and otherwise v itself.
 func sortValue(v any) any {
 	if list, ok := v.([]any); ok {
 		return schema.Preferred(list)

@@ -10,29 +10,31 @@ import (
 	"domicile/internal/seal"
 )
 
-// approval is the consent of an owner or the operator to one client, once. It is sealed for its client, whose id is not in
-// it.
+// approval is a single-use consent to one client, given by an owner or the operator. It does not contain the client ID,
+// but is bound to the client by its seal.
 type approval struct {
-	ID      string         `json:"id"` // also of the refresh token that it buys: so what was bought can be found
+	ID      string         `json:"id"` // also the ID of the refresh token issued for it, so that the token can be found
 	Expires directory.Time `json:"exp"`
 }
 
-// authorizationCode is an authorization code (RFC 6749 §4.1.2), sealed for its client.
+// authorizationCode is the content of an authorization code (RFC 6749 §4.1.2). It is bound to its client by its seal.
 type authorizationCode struct {
 	Approval         approval       `json:"a"`
-	Redirect         []byte         `json:"r"`           // SHA-256 of the redirect URI that got it
-	ExplicitRedirect bool           `json:"n,omitempty"` // the client named that URI, and has to name it again
-	Challenge        string         `json:"c,omitempty"` // S256 (RFC 7636 §4.2); empty: none
+	Redirect         []byte         `json:"r"`           // SHA-256 of the redirect URI that the code was sent to
+	ExplicitRedirect bool           `json:"n,omitempty"` // the client sent redirect_uri, and must repeat it in the token request
+	Challenge        string         `json:"c,omitempty"` // S256 code challenge (RFC 7636 §4.2); empty without PKCE
 	Expires          directory.Time `json:"exp"`
 }
 
-// Operations lists those of the API that the service runs.
+// Operations returns the API operations that the service implements.
 func (s *Service) Operations() []api.Handler {
 	return []api.Handler{api.Bind(api.Do.ApproveScimClient, s.Approve)}
 }
 
-// Approve makes an approval of one of the organization's clients, to be entered on the authorization page within
-// ApprovalTTL. It buys tokens once. Errors: KindNotFound; KindConflict where it would be of no use; KindUnavailable.
+// Approve issues an approval code for one of the organization's clients. The code must be entered on the authorization
+// page within ApprovalTTL, and can be used to obtain tokens only once. The error is of KindNotFound if the client does
+// not exist, of KindConflict if the approval could not be used, and of KindUnavailable if this node cannot serve
+// requests.
 func (s *Service) Approve(ctx context.Context, call api.Call, _ api.None) (api.ScimClientApproval, error) {
 	view, err := s.confirmedView(ctx)
 	if err != nil {
@@ -54,23 +56,24 @@ func (s *Service) Approve(ctx context.Context, call api.Call, _ api.None) (api.S
 	return api.ScimClientApproval{Code: api.Secret(text), Expires: expires.UTC()}, err
 }
 
-// replayHash is what the ledger remembers of an approval that bought tokens.
+// replayHash returns the hash under which the ledger remembers that the approval has been used.
 func (a approval) replayHash() directory.Hash { return sha256.Sum256([]byte("oauth approval " + a.ID)) }
 
-// replayExpiry is when the last code of the approval has expired.
+// replayExpiry returns the time by which all authorization codes for the approval have expired.
 func (a approval) replayExpiry() directory.Time {
 	return a.Expires + directory.Time(CodeTTL.Microseconds())
 }
 
-// clientAAD is what approvals and codes of a client are bound to, besides region and cluster.
+// clientAAD returns the additional authenticated data that binds approvals and codes to a client. The seal also binds
+// them to the region and cluster.
 func clientAAD(c *directory.SCIMClient) []byte {
 	return []byte(string(c.Organization) + "\x00" + string(c.ID))
 }
 
-// maxSealedLength bounds the texts that are opened, in bytes.
+// maxSealedLength is the maximum length of an approval or authorization code, in bytes.
 const maxSealedLength = 2000
 
-// openForClient reads what was sealed for the same client. A person may have copied spaces along.
+// openForClient opens a value that was sealed for c. It ignores surrounding spaces, which users may copy by accident.
 func openForClient(box *seal.Box, c *directory.SCIMClient, text string, v any) error {
 	return box.OpenJSON(strings.TrimSpace(text), maxSealedLength, clientAAD(c), v)
 }

@@ -17,24 +17,25 @@ const (
 	maxState      = 4000
 )
 
-// forwardedParams are those of an authorization request that the page sends back when the person has decided.
+// forwardedParams are the parameters of an authorization request that the page sends back along with the user's
+// decision.
 var forwardedParams = []string{
 	"response_type", "client_id", "redirect_uri", "scope", "state", "code_challenge", "code_challenge_method",
 }
 
-// What the page adds to them.
+// Form fields that the authorization page adds to the request parameters.
 const (
-	// FieldApproval carries what Approve made.
+	// FieldApproval holds the approval code that Approve issued.
 	FieldApproval = "approval"
-	// FieldDeny refuses, whatever its value.
+	// FieldDeny denies the request if it is present, regardless of its value.
 	FieldDeny = "deny"
 )
 
-// ConsentRequest is an authorization request that a person can decide.
+// ConsentRequest is a validated authorization request that the user can approve or deny.
 type ConsentRequest struct {
-	Organization string     // its name
-	Client       string     // its name
-	Redirect     *url.URL   // where the answer will go; its host is worth showing
+	Organization string     // organization name
+	Client       string     // client name
+	Redirect     *url.URL   // where the response is sent; the page should show its host
 	Parameters   url.Values // to be sent back with the decision
 
 	client           *directory.SCIMClient
@@ -42,8 +43,9 @@ type ConsentRequest struct {
 	challenge        string
 }
 
-// Authorize checks an authorization request (RFC 6749 §4.1.1). Errors: *authserver.Error, with Redirect where the client may be told;
-// KindUnavailable.
+// Authorize validates an authorization request (RFC 6749 §4.1.1). An invalid request causes an *authserver.Error, whose
+// Redirect is set if the error can be sent to the client. The error is of KindUnavailable if this node cannot serve
+// requests.
 func (s *Service) Authorize(ctx context.Context, values url.Values) (q *ConsentRequest, err error) {
 	defer s.countRequest("authorize", &err)
 	view, err := s.confirmedView(ctx)
@@ -53,12 +55,13 @@ func (s *Service) Authorize(ctx context.Context, values url.Values) (q *ConsentR
 	return s.validateAuthorization(view, values)
 }
 
-// ErrApproval says that an approval is not good, and that another one may be entered.
+// ErrApproval means that an approval code was rejected. The user can enter another one.
 var ErrApproval = directory.Errorf(directory.KindForbidden, FieldApproval,
 	"this approval code is not accepted: it is of another client, was used before, or is older than %d minutes", int(ApprovalTTL.Minutes()))
 
-// Decide answers an authorization request with what a person decided on the page: it gives the address that the browser is
-// to go to, with a code or with access_denied. Errors are those of Authorize, and ErrApproval.
+// Decide completes an authorization request with the user's decision, and returns the URL that delivers the
+// authorization code to the client. If the user denied the request, it returns an access_denied error with Redirect
+// set. It also returns ErrApproval and the errors of Authorize.
 func (s *Service) Decide(ctx context.Context, values url.Values) (location string, err error) {
 	defer s.countRequest("decide", &err)
 	view, err := s.confirmedView(ctx)
@@ -85,8 +88,8 @@ func (s *Service) Decide(ctx context.Context, values url.Values) (location strin
 	return s.responseURL(q, url.Values{"code": {text}}), err
 }
 
-// validateAuthorization checks everything about the request. What is wrong before the redirect URI is known to be the client's is for
-// the person; what is wrong after is for the client.
+// validateAuthorization validates an authorization request. Errors that occur before the redirect URI has been verified
+// are shown to the user. Later errors are redirected to the client.
 func (s *Service) validateAuthorization(view *state.View, values url.Values) (*ConsentRequest, error) {
 	if err := authserver.RejectDuplicates(values); err != nil {
 		return nil, err
@@ -123,8 +126,8 @@ func (s *Service) validateAuthorization(view *state.View, values url.Values) (*C
 	return q, nil
 }
 
-// resolveRedirectURI returns the redirect URI, which must be one of the client's, byte by byte (RFC 9700 §2.1). A client that has
-// only one need not name it (RFC 6749 §3.1.2.3).
+// resolveRedirectURI returns the redirect URI, which must exactly match one that is registered for the client (RFC 9700
+// §2.1). A client with only one registered URI may omit it (RFC 6749 §3.1.2.3).
 func resolveRedirectURI(c *directory.SCIMClient, uri string) (*url.URL, error) {
 	if uri == "" && len(c.RedirectURIs) == 1 {
 		uri = c.RedirectURIs[0]
@@ -139,7 +142,7 @@ func resolveRedirectURI(c *directory.SCIMClient, uri string) (*url.URL, error) {
 	return parsed, nil
 }
 
-// validateResponseTypeAndPKCE checks what the client asks for.
+// validateResponseTypeAndPKCE validates the response_type and code challenge parameters.
 func validateResponseTypeAndPKCE(values url.Values) *authserver.Error {
 	if values.Get("response_type") != "code" {
 		return authserver.NewError(authserver.CodeUnsupportedResponse, "response_type must be code")
@@ -148,7 +151,7 @@ func validateResponseTypeAndPKCE(values url.Values) *authserver.Error {
 	if challenge == "" && method == "" {
 		return nil
 	}
-	// Without a method the challenge would be the verifier itself (RFC 7636 §4.3), which protects nobody.
+	// The method defaults to plain (RFC 7636 §4.3), where the challenge equals the verifier and offers no protection.
 	if method != methodS256 {
 		return authserver.NewError(authserver.CodeInvalidRequest, "code_challenge_method must be S256")
 	}
@@ -158,14 +161,14 @@ func validateResponseTypeAndPKCE(values url.Values) *authserver.Error {
 	return nil
 }
 
-// withRedirect gives an error the address that tells the client.
+// withRedirect sets e.Redirect to the URL that reports the error to the client, and returns e.
 func (s *Service) withRedirect(q *ConsentRequest, e *authserver.Error) *authserver.Error {
 	e.Redirect = s.responseURL(q, url.Values{"error": {string(e.Code)}, "error_description": {e.Detail}})
 	return e
 }
 
-// responseURL returns the address of an authorization response: what the client sent as its state is echoed, and the issuer says
-// who answers (RFC 9207 §2).
+// responseURL returns the URL of an authorization response. It echoes the client's state parameter, and identifies the
+// issuer (RFC 9207 §2).
 func (s *Service) responseURL(q *ConsentRequest, values url.Values) string {
 	if q.Parameters.Has("state") {
 		values.Set("state", q.Parameters.Get("state"))

@@ -7,7 +7,7 @@ import (
 	"domicile/internal/seal"
 )
 
-// authenticateClient authenticates a client.
+// authenticateClient verifies the client ID and secret of a request, and returns the client.
 func authenticateClient(view *state.View, r *authserver.Request) (*directory.SCIMClient, error) {
 	id, secret, err := r.ClientCredentials()
 	switch {
@@ -23,15 +23,15 @@ func authenticateClient(view *state.View, r *authserver.Request) (*directory.SCI
 	return client, nil
 }
 
-// checkSCIMEnabled tells why no token of the organization would be of use, or nil. A paused organization gets tokens: its IdP is to
-// come back later, not to fail.
+// checkSCIMEnabled returns an error if the organization cannot use SCIM, so that a token would be useless. A paused
+// organization still gets tokens, because its identity provider should retry later instead of failing.
 func checkSCIMEnabled(view *state.View, org directory.OrganizationID) *authserver.Error {
 	d, ok := view.Organization(org)
 	if !ok {
 		return authserver.NewError(authserver.CodeUnauthorizedClient, "the organization is gone")
 	}
 	o := d.Record()
-	switch view.Settings().SCIMBlockOf(o) { // a pause is no reason: tokens are good again after it
+	switch view.Settings().SCIMBlockOf(o) { // a pause is not an error, because the tokens work again afterwards
 	case directory.SCIMBlockedByState:
 		return authserver.NewError(authserver.CodeUnauthorizedClient, "SCIM is not active for this organization: it is %s", o.SCIM)
 	case directory.SCIMBlockedByPlan:

@@ -1,15 +1,17 @@
-// Package oauth is where an identity provider gets its access tokens for the SCIM service: the authorization server (RFC 6749)
-// of a region, one for all its organizations, with client credentials, authorization codes and refresh tokens.
-// It never speaks HTTP, never keeps a token in the clear or a code at all, and never lets anyone in whom an owner or the
-// operator did not approve.
+// Package oauth implements the OAuth 2.0 authorization server (RFC 6749) that issues SCIM access tokens to identity
+// providers. One server serves all organizations of a region. It supports client credentials, authorization codes and
+// refresh tokens. It does not handle HTTP, stores only hashes of tokens, and does not store codes at all. It only
+// issues tokens to clients that an owner or the operator has approved.
 //
-// A client belongs to one organization, so its id says whose directory its tokens open. Client credentials buy an access
-// token for an hour. An authorization code comes of a person's consent: owners have no session here, so who consents enters
-// an approval, a text that Approve made a moment before. Approvals and codes are sealed (any node can open them, nothing is
-// stored), and a code buys tokens only once per approval: the ledger remembers those that were used until they would have
-// expired anyway. What is used again is refused, and what it bought is revoked.
+// A client belongs to one organization, so the client ID determines which directory its tokens can access. Client
+// credentials are exchanged for an access token that is valid for one hour. An authorization code requires consent.
+// Owners have no session on the authorization page, so they consent by entering an approval code that Approve has just
+// issued. Approvals and authorization codes are sealed, so any node can open them and nothing has to be stored. Each
+// approval can be exchanged for tokens only once, because the ledger remembers used approvals until they expire. A
+// second exchange is rejected, and revokes the tokens from the first.
 //
-// A refresh token lives until it is revoked, and using it does not replace it. Every client here is confidential: a refresh
-// token is worth nothing without the client's secret, which is what RFC 9700 §4.14.2 asks for. Providers keep one refresh
-// token for years and lose an answer now and then; with rotation, a lost answer would need a person to connect them again.
+// A refresh token is valid until it is revoked, and is not rotated. All clients are confidential, so a refresh token is
+// useless without the client secret, as RFC 9700 §4.14.2 requires. Identity providers keep a refresh token for years
+// and occasionally lose a response. With rotation, an administrator would have to reconnect the identity provider after
+// each lost response.
 package oauth

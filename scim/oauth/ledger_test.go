@@ -17,15 +17,15 @@ import (
 const (
 	acme     directory.OrganizationID = "acme"
 	globex   directory.OrganizationID = "globex"
-	okta     directory.SCIMClientID   = "okta"     // of acme
-	daemon   directory.SCIMClientID   = "daemon"   // of acme; client credentials only
-	outsider directory.SCIMClientID   = "outsider" // of globex
+	okta     directory.SCIMClientID   = "okta"     // client of acme
+	daemon   directory.SCIMClientID   = "daemon"   // client of acme; client credentials only
+	outsider directory.SCIMClientID   = "outsider" // client of globex
 	callback                          = "https://idp.example/callback?tenant=1"
 	secret                            = "s3cret"
 	issuer                            = "https://eu.example.com"
 )
 
-// harness is a ledger with two organizations and their clients, and the service over it.
+// harness is a Service backed by a test ledger with two organizations and their clients.
 type harness struct {
 	*oauth.Service
 	*fsmtest.Ledger
@@ -46,7 +46,7 @@ func newHarness(t testing.TB) *harness {
 	return h
 }
 
-// newNode makes a service of the same region.
+// newNode returns a Service that acts as a node of the harness's region.
 func (h *harness) newNode(ring *seal.Keyring) *oauth.Service {
 	return oauth.New(oauth.Deps{
 		Proposer: h, Viewer: h, Keyring: ring, Identity: testIdentity(), NewID: seal.NewID, Now: h.Now,
@@ -54,10 +54,10 @@ func (h *harness) newNode(ring *seal.Keyring) *oauth.Service {
 	})
 }
 
-// Now is the ledger's, not the service's way to ask for it.
+// Now returns the ledger's time. It resolves the ambiguity between Service.Now and Ledger.Now.
 func (h *harness) Now() time.Time { return h.Ledger.Now() }
 
-// putOrganization creates or changes an organization whose SCIM is active, but for what change does.
+// putOrganization creates or updates an organization. SCIM is active unless change overrides it.
 func (h *harness) putOrganization(id directory.OrganizationID, change func(*command.OrganizationFields), create bool) {
 	h.t.Helper()
 	fields := command.OrganizationFields{
@@ -84,7 +84,7 @@ func (h *harness) isValidSCIMToken(token seal.Secret) bool {
 	return ok && row.CanAuthenticate(directory.Time(h.Now().UnixMicro()))
 }
 
-// formValues is a form of pairs.
+// formValues builds form values from alternating names and values.
 func formValues(pairs ...string) url.Values {
 	values := make(url.Values)
 	for i := 0; i < len(pairs); i += 2 {
@@ -93,7 +93,7 @@ func formValues(pairs ...string) url.Values {
 	return values
 }
 
-// clientRequest adds the credentials of a client to a form.
+// clientRequest returns a request with the given form values and the client's credentials.
 func clientRequest(client directory.SCIMClientID, pairs ...string) authserver.Request {
 	return authserver.Request{Form: formValues(append(pairs, "client_id", string(client), "client_secret", secret)...)}
 }

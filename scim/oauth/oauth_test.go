@@ -23,7 +23,8 @@ const (
 	pkce     = "E9Melhoa2OwvFrEMTJguCHaoeK1t8URWbuGJSstw-cM" // RFC 7636 appendix B
 )
 
-// authorizeParams is an authorization request of okta.
+// authorizeParams returns the parameters of a valid authorization request from the okta client. The name-value pairs
+// override the defaults, and an empty value removes a parameter.
 func authorizeParams(pairs ...string) url.Values {
 	values := formValues("response_type", "code", "client_id", string(okta), "redirect_uri", callback, "state", "a b&c")
 	for i := 0; i < len(pairs); i += 2 {
@@ -36,12 +37,12 @@ func authorizeParams(pairs ...string) url.Values {
 	return values
 }
 
-// clientCall is where the operator asks something about an OAuth client.
+// clientCall returns the API call that addresses an organization's OAuth client.
 func clientCall(org directory.OrganizationID, id directory.SCIMClientID) api.Call {
 	return api.Call{Organization: string(org), ID: string(id)}
 }
 
-// approve returns an approval of okta.
+// approve creates an approval code for the okta client and returns it.
 func (h *harness) approve() string {
 	h.t.Helper()
 	approval, err := h.Approve(h.t.Context(), clientCall(acme, okta), api.None{})
@@ -54,7 +55,7 @@ func (h *harness) approve() string {
 	return string(approval.Code)
 }
 
-// obtainCode takes an approval to the page and returns the code that came of it.
+// obtainCode submits an approval code on the authorization page and returns the resulting authorization code.
 func (h *harness) obtainCode(approval string, pairs ...string) string {
 	h.t.Helper()
 	location, err := h.Decide(h.t.Context(), authorizeParams(append(pairs, oauth.FieldApproval, approval)...))
@@ -77,7 +78,7 @@ func mustParseURL(t testing.TB, rawURL string) *url.URL {
 	return u
 }
 
-// wantCode checks that err is an OAuth error.
+// wantCode fails the test unless err is an OAuth error with the given code, and returns that error.
 func wantCode(t testing.TB, err error, code authserver.Code) *authserver.Error {
 	t.Helper()
 	oauthErr, ok := errors.AsType[*authserver.Error](err)
@@ -155,7 +156,8 @@ func TestClientAuthentication(t *testing.T) {
 	}
 }
 
-// TestService_requiresSCIMEnabled: tokens are for organizations that SCIM serves; a pause is no reason to fail.
+// Tokens are issued only if the organization has SCIM turned on and included in its plan. Pausing SCIM does not prevent
+// it.
 func TestService_requiresSCIMEnabled(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(*command.OrganizationFields)
@@ -240,7 +242,8 @@ func TestAuthorizationCode(t *testing.T) {
 	wantCode(t, err, authserver.CodeInvalidGrant)
 }
 
-// TestAuthorizationCode_isBoundToRequest: a code is good for who got it, as it was got, on any node of the region.
+// An authorization code is valid only with the client, redirect URI and PKCE challenge that it was issued for, and only
+// until it expires.
 func TestAuthorizationCode_isBoundToRequest(t *testing.T) {
 	h := newHarness(t)
 	grant := func(client directory.SCIMClientID, code string, pairs ...string) authserver.Request {
@@ -278,7 +281,7 @@ func TestAuthorizationCode_isBoundToRequest(t *testing.T) {
 	wantCode(t, err, authserver.CodeInvalidGrant)
 }
 
-// TestAuthorizationCode_replayRevokesTokens: somebody who comes second gets nothing, and takes from the first what the code gave.
+// Redeeming a second code from the same approval fails, and revokes the tokens that were issued for the first code.
 func TestAuthorizationCode_replayRevokesTokens(t *testing.T) {
 	h := newHarness(t)
 	approval := h.approve()
@@ -294,7 +297,7 @@ func TestAuthorizationCode_replayRevokesTokens(t *testing.T) {
 	}
 	_, err = h.Token(t.Context(), clientRequest(okta, "grant_type", "refresh_token", "refresh_token", tokens.Refresh.Reveal()))
 	wantCode(t, err, authserver.CodeInvalidGrant)
-	_, err = h.exchange(code) // the refresh token is not in the way any more
+	_, err = h.exchange(code) // still rejected, although the refresh token has been revoked
 	wantCode(t, err, authserver.CodeInvalidGrant)
 	if _, err := h.Decide(t.Context(), authorizeParams(oauth.FieldApproval, approval)); !errors.Is(err, oauth.ErrApproval) {
 		t.Errorf("a used approval gives %v", err)
@@ -358,7 +361,7 @@ func TestApproval(t *testing.T) {
 	}
 }
 
-// TestAuthorizationErrors: who hears of an error depends on whether the redirect URI is known to be the client's.
+// An error is sent to the redirect URI only if that URI is known to belong to the client.
 func TestAuthorizationErrors(t *testing.T) {
 	h := newHarness(t)
 	short := base64.RawURLEncoding.EncodeToString(make([]byte, sha256.Size-1))
@@ -446,7 +449,7 @@ func TestRevoke(t *testing.T) {
 	}
 }
 
-// TestService_unavailableWhenCutOff: a node that does not know says so, and nothing that looks like a refusal.
+// A node that is cut off from the cluster reports that it is unavailable, instead of rejecting the client.
 func TestService_unavailableWhenCutOff(t *testing.T) {
 	h := newHarness(t)
 	h.SetUnavailable(true)
@@ -462,7 +465,7 @@ func TestService_unavailableWhenCutOff(t *testing.T) {
 	}
 }
 
-// TestErrorDescription_allowedCharacters: a description holds only what RFC 6749 allows.
+// An error description contains only the characters that RFC 6749 allows.
 func TestErrorDescription_allowedCharacters(t *testing.T) {
 	h := newHarness(t)
 	_, err := h.Token(t.Context(), clientRequest(daemon, "ü\"\\\n", "1", "ü\"\\\n", "2"))
@@ -473,7 +476,7 @@ func TestErrorDescription_allowedCharacters(t *testing.T) {
 	}
 }
 
-// FuzzRequest: whatever an outsider sends gets no token.
+// FuzzRequest checks that no request without the client secret can obtain or revoke a token.
 func FuzzRequest(f *testing.F) {
 	h := newHarness(f)
 	for _, seed := range [][2]string{

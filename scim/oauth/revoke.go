@@ -10,9 +10,10 @@ import (
 	"domicile/internal/seal"
 )
 
-// Revoke ends a token of the client that asks (RFC 7009 §2). With a refresh token go all access tokens of the client: those
-// that it bought are not told apart from the others, and the client can buy new ones. A token that is not there is as good
-// as revoked. Errors: *authserver.Error without Redirect, KindUnavailable.
+// Revoke revokes one of the calling client's tokens (RFC 7009 §2). Revoking a refresh token also revokes all of the
+// client's access tokens, because the ledger does not record which refresh token they came from, and the client can
+// request new ones. Revoking an unknown token succeeds. The error is an *authserver.Error without Redirect, or of
+// KindUnavailable.
 func (s *Service) Revoke(ctx context.Context, r authserver.Request) (err error) {
 	defer s.countRequest("revoke", &err)
 	if err := authserver.RejectDuplicates(r.Form); err != nil {
@@ -49,7 +50,7 @@ func (s *Service) revokeGrant(ctx context.Context, client *directory.SCIMClient,
 	if err := s.revokeToken(ctx, client, refresh); err != nil {
 		return err
 	}
-	view, err := s.confirmedView(ctx) // after the refresh token is gone: it buys no more
+	view, err := s.confirmedView(ctx) // read after revoking the refresh token, so that no more access tokens are issued for it
 	if err != nil {
 		return err
 	}
@@ -65,7 +66,7 @@ func (s *Service) revokeGrant(ctx context.Context, client *directory.SCIMClient,
 	return nil
 }
 
-// revokeToken ends a token, if it is there.
+// revokeToken revokes a token if it exists.
 func (s *Service) revokeToken(ctx context.Context, client *directory.SCIMClient, id directory.TokenID) error {
 	err := s.propose(ctx, client, &command.RevokeToken{ID: id})
 	if directory.KindOf(err) == directory.KindNotFound {

@@ -14,35 +14,35 @@ import (
 )
 
 const (
-	// AccessTokenTTL is the life of an access token.
+	// AccessTokenTTL is the lifetime of an access token.
 	AccessTokenTTL = time.Hour
-	// ApprovalTTL is how long an approval may be entered.
+	// ApprovalTTL is how long an approval code remains valid.
 	ApprovalTTL = 10 * time.Minute
-	// CodeTTL is how long an authorization code may be exchanged; RFC 6749 §4.1.2 wants it short.
+	// CodeTTL is how long an authorization code remains valid. RFC 6749 §4.1.2 requires a short lifetime.
 	CodeTTL = time.Minute
 
-	// Scope is the only scope there is: the organization's directory by SCIM.
+	// Scope is the only supported scope. It grants access to the organization's directory through SCIM.
 	Scope = "scim"
 )
 
-// Paths below the region's URL.
+// Endpoint paths, relative to the region's URL.
 const (
 	PathAuthorize = "/oauth/authorize"
-	PathToken     = "/oauth/token" //nolint:gosec // an address, not a credential
+	PathToken     = "/oauth/token"
 	PathRevoke    = "/oauth/revoke"
 	PathMetadata  = "/.well-known/oauth-authorization-server"
 )
 
-// Deps is what a Service needs; all of it but Registry is required.
+// Deps holds the dependencies of a Service. All fields except Registry are required.
 type Deps struct {
 	Proposer command.Proposer
 	Viewer   state.Viewer
 	Keyring  *seal.Keyring
-	Identity state.Identity   // region and cluster: bound into all that is sealed
+	Identity state.Identity   // region and cluster, to which all sealed values are bound
 	Region   directory.Region // its URL is the issuer
-	NewID    func() string    // seal.NewID
+	NewID    func() string    // typically seal.NewID
 	Now      func() time.Time
-	Registry prometheus.Registerer // nil: not measured
+	Registry prometheus.Registerer // nil disables metrics
 }
 
 // Service is the authorization server of a region. It is safe for concurrent use.
@@ -53,7 +53,7 @@ type Service struct {
 	outcomes  *prometheus.CounterVec
 }
 
-// New makes a Service.
+// New returns a new Service.
 func New(deps Deps) *Service {
 	s := &Service{
 		Deps:      deps,
@@ -86,7 +86,7 @@ type Metadata struct {
 	IssuerInResponse      bool     `json:"authorization_response_iss_parameter_supported"` // RFC 9207 §3
 }
 
-// Metadata describes this authorization server.
+// Metadata returns the metadata of this authorization server.
 func (s *Service) Metadata() Metadata {
 	methods := []string{"client_secret_basic", "client_secret_post"}
 	return Metadata{
@@ -107,12 +107,13 @@ func (s *Service) Metadata() Metadata {
 
 func (s *Service) now() directory.Time { return directory.Time(s.Now().UnixMicro()) }
 
-// confirmedView returns a view that knows a client, and the end of one, that was made a moment ago on another node.
+// confirmedView returns a confirmed view, so that a client that another node has just created or deleted is taken into
+// account.
 func (s *Service) confirmedView(ctx context.Context) (*state.View, error) {
 	return s.Viewer.View(ctx, state.Confirmed())
 }
 
-// propose puts a command of a client through the log.
+// propose proposes a command on behalf of a client.
 func (s *Service) propose(ctx context.Context, c *directory.SCIMClient, p command.Payload) error {
 	result, err := s.Proposer.Propose(ctx, command.Command{
 		Organization: c.Organization, Actor: "client:" + string(c.ID), Payload: p,
@@ -123,7 +124,7 @@ func (s *Service) propose(ctx context.Context, c *directory.SCIMClient, p comman
 	return err
 }
 
-// countRequest counts a request by what came of it; it is deferred with the address of the error.
+// countRequest counts a request by its outcome. Callers defer it with a pointer to their error result.
 func (s *Service) countRequest(request string, err *error) {
 	s.outcomes.WithLabelValues(request, authserver.Outcome(*err)).Inc()
 }

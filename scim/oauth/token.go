@@ -21,13 +21,14 @@ const (
 	grantRefresh = "refresh_token"
 )
 
-// Tokens is what a grant buys (RFC 6749 §5.1). Revealed once: the ledger keeps hashes.
+// Tokens holds the tokens issued for a grant (RFC 6749 §5.1). They cannot be retrieved again, because the ledger only
+// stores their hashes.
 type Tokens struct {
 	Access  seal.Secret
-	Refresh seal.Secret // zero: none
+	Refresh seal.Secret // zero if no refresh token was issued
 }
 
-// tokenRequest is one exchange at the token endpoint: everything that was checked, and what is to be paid with.
+// tokenRequest is a request to the token endpoint from an authenticated client.
 type tokenRequest struct {
 	*Service
 	view   *state.View
@@ -35,14 +36,15 @@ type tokenRequest struct {
 	form   func(name string) string
 }
 
-// grantHandlers has a row per grant type.
+// grantHandlers maps each supported grant type to its handler.
 var grantHandlers = map[string]func(p tokenRequest, ctx context.Context) (Tokens, error){
 	grantClient:  tokenRequest.exchangeClientCredentials,
 	grantCode:    tokenRequest.exchangeCode,
 	grantRefresh: tokenRequest.exchangeRefreshToken,
 }
 
-// Token answers a token request (RFC 6749 §3.2). Errors: *authserver.Error without Redirect, KindUnavailable.
+// Token handles a token request (RFC 6749 §3.2). The error is an *authserver.Error without Redirect, or of
+// KindUnavailable.
 func (s *Service) Token(ctx context.Context, r authserver.Request) (tokens Tokens, err error) {
 	grantType := r.Form.Get("grant_type")
 	grant, known := grantHandlers[grantType]
@@ -70,14 +72,15 @@ func (s *Service) Token(ctx context.Context, r authserver.Request) (tokens Token
 	return grant(tokenRequest{Service: s, view: view, client: client, form: r.Form.Get}, ctx)
 }
 
-// exchangeClientCredentials returns an access token and no refresh token (RFC 6749 §4.4.3).
+// exchangeClientCredentials issues an access token and no refresh token (RFC 6749 §4.4.3).
 func (p tokenRequest) exchangeClientCredentials(ctx context.Context) (Tokens, error) {
 	access, row := p.mintAccessToken()
 	err := p.propose(ctx, p.client, &command.CreateToken{Tokens: []command.NewToken{row}})
 	return Tokens{Access: access}, err
 }
 
-// exchangeRefreshToken returns an access token for a refresh token, which stays as it is (see the package comment).
+// exchangeRefreshToken issues an access token for a refresh token. The refresh token is not rotated (see the package
+// comment).
 func (p tokenRequest) exchangeRefreshToken(ctx context.Context) (Tokens, error) {
 	hash := directory.Hash(seal.HashToken(p.form("refresh_token")))
 	if !p.isValidRefreshToken(p.view, hash) {
@@ -87,7 +90,7 @@ func (p tokenRequest) exchangeRefreshToken(ctx context.Context) (Tokens, error) 
 	if err := p.propose(ctx, p.client, &command.CreateToken{Tokens: []command.NewToken{row}}); err != nil {
 		return Tokens{}, err
 	}
-	// A revocation meanwhile may have come too early to see this access token.
+	// Check again, because a concurrent revocation may have missed the new access token.
 	view, err := p.Service.confirmedView(ctx)
 	if err != nil {
 		return Tokens{}, err
@@ -98,7 +101,7 @@ func (p tokenRequest) exchangeRefreshToken(ctx context.Context) (Tokens, error) 
 	return Tokens{Access: access}, nil
 }
 
-// isValidRefreshToken reports whether a refresh token of the client has this hash.
+// isValidRefreshToken reports whether hash identifies an unexpired refresh token of the client.
 func (p tokenRequest) isValidRefreshToken(view *state.View, hash directory.Hash) bool {
 	token, ok := view.TokenByHash(hash)
 	return ok && token.Kind == directory.TokenRefresh && token.Client == p.client.ID &&
@@ -109,7 +112,7 @@ func invalidRefreshTokenError() *authserver.Error {
 	return authserver.NewError(authserver.CodeInvalidGrant, "the refresh token is not accepted: it was revoked or is of another client")
 }
 
-// exchangeCode returns an access and a refresh token for an authorization code.
+// exchangeCode issues an access token and a refresh token for an authorization code.
 func (p tokenRequest) exchangeCode(ctx context.Context) (Tokens, error) {
 	var c authorizationCode
 	if err := openForClient(p.codes, p.client, p.form("code"), &c); err != nil || p.now() >= c.Expires {
@@ -128,7 +131,7 @@ func (p tokenRequest) exchangeCode(ctx context.Context) (Tokens, error) {
 	switch directory.KindOf(err) {
 	case 0:
 		return Tokens{Access: access, Refresh: refresh}, nil
-	case directory.KindReplayed, directory.KindConflict: // the conflict is with the refresh token that it bought before
+	case directory.KindReplayed, directory.KindConflict: // a conflict means that the approval's refresh token already exists
 		return Tokens{}, p.rejectReplay(ctx, c.Approval)
 	case directory.KindUnauthenticated:
 		return Tokens{}, authserver.NewError(authserver.CodeInvalidGrant, "the code has expired")
@@ -136,9 +139,9 @@ func (p tokenRequest) exchangeCode(ctx context.Context) (Tokens, error) {
 	return Tokens{}, err
 }
 
-// verifyCodeBinding checks that the code is redeemed by the client that received it: the same redirect URI (RFC 6749 §4.1.3) and the
-// verifier of the challenge (RFC 7636 §4.6). A verifier for a code without a challenge is an attempt to bypass PKCE (RFC 9700
-// §2.1.1).
+// verifyCodeBinding checks that the code is redeemed by the client that received it. The request must have the same
+// redirect URI (RFC 6749 §4.1.3), and a verifier that matches the challenge (RFC 7636 §4.6). A verifier for a code
+// without a challenge is rejected as an attempt to bypass PKCE (RFC 9700 §2.1.1).
 func (p tokenRequest) verifyCodeBinding(c *authorizationCode) *authserver.Error {
 	if uri := p.form("redirect_uri"); uri != "" || c.ExplicitRedirect {
 		if sum := sha256.Sum256([]byte(uri)); subtle.ConstantTimeCompare(sum[:], c.Redirect) != 1 {
@@ -157,8 +160,8 @@ func (p tokenRequest) verifyCodeBinding(c *authorizationCode) *authserver.Error 
 	return nil
 }
 
-// rejectReplay revokes the tokens issued for an approval, because its code was used twice and so may have been stolen (RFC 6749
-// §4.1.2).
+// rejectReplay revokes the tokens issued for an approval and returns an error, because a code that is used twice may
+// have been stolen (RFC 6749 §4.1.2).
 func (p tokenRequest) rejectReplay(ctx context.Context, a approval) error {
 	if err := p.revokeGrant(ctx, p.client, directory.TokenID(a.ID)); err != nil {
 		return err
@@ -166,17 +169,17 @@ func (p tokenRequest) rejectReplay(ctx context.Context, a approval) error {
 	return authserver.NewError(authserver.CodeInvalidGrant, "the code was used before; what it gave is revoked, ask for a new approval")
 }
 
-// mintAccessToken mints an access token.
+// mintAccessToken generates an access token that expires after AccessTokenTTL.
 func (p tokenRequest) mintAccessToken() (seal.Secret, command.NewToken) {
 	secret, row := p.mintToken(directory.TokenAccess)
 	row.Expires = p.now() + directory.Time(AccessTokenTTL.Microseconds())
 	return secret, row
 }
 
-// hintLength is how much of a token is shown in lists.
+// hintLength is the number of trailing characters of a token that lists show.
 const hintLength = 4
 
-// mintToken makes a token of the client that never expires.
+// mintToken generates a token for the client, without an expiry.
 func (p tokenRequest) mintToken(kind directory.TokenKind) (seal.Secret, command.NewToken) {
 	secret, hash := seal.MintToken("dom_" + p.Region.ID + "_")
 	text := secret.Reveal()

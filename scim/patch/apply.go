@@ -7,16 +7,16 @@ import (
 	"domicile/scim/schema"
 )
 
-// Change is what a PATCH does to one resource.
+// Change is the result of applying a PATCH document to one resource.
 type Change struct {
-	// Attributes is the whole new document, without members.
+	// Attributes is the complete updated resource, without its members.
 	Attributes schema.Object
 	Members    MembersChange
-	// Quirks is what was tolerated.
+	// Quirks lists the deviations from the RFCs that were tolerated.
 	Quirks []schema.QuirkUse
 }
 
-// Compile is ParseDocument and Apply in one.
+// Compile parses a PATCH body and applies it to current. It combines ParseDocument and Document.Apply.
 func Compile(rt *schema.ResourceType, body []byte, current schema.Object, d schema.Dialect) (*Change, error) {
 	doc, err := ParseDocument(rt, body, d)
 	if err != nil {
@@ -25,11 +25,11 @@ func Compile(rt *schema.ResourceType, body []byte, current schema.Object, d sche
 	return doc.Apply(current)
 }
 
-// Quirks is what was tolerated while reading the document.
+// Quirks returns the deviations from the RFCs that were tolerated while the document was parsed.
 func (doc *Document) Quirks() []schema.QuirkUse { return doc.quirks }
 
-// Apply performs the operations in order on a copy of the current document, as
-// schema.Decode gives it. On an error nothing has happened.
+// Apply performs the operations in order on a copy of current, which must be in the form that schema.Decode returns. It
+// never modifies current, even if an operation fails.
 func (doc *Document) Apply(current schema.Object) (*Change, error) {
 	e := editor{
 		Lenience: schema.Lenience{Dialect: doc.dialect, Quirks: slices.Clone(doc.quirks)},
@@ -57,7 +57,7 @@ func (doc *Document) Apply(current schema.Object) (*Change, error) {
 	return &Change{Attributes: e.o, Members: members.result(), Quirks: e.Quirks}, nil
 }
 
-// editor changes one document in place.
+// editor applies steps to a resource, modifying it in place.
 type editor struct {
 	schema.Lenience
 	rt *schema.ResourceType
@@ -73,7 +73,7 @@ func (e *editor) apply(s step) error {
 		e.keepExtensions(s.urns)
 		return nil
 	case s.verb == add && !s.hasValue:
-		return nil // add of null adds nothing
+		return nil // adding null has no effect
 	}
 	parent := e.parentObject(s.path.URN)
 	var err error
@@ -88,8 +88,8 @@ func (e *editor) apply(s step) error {
 	return err
 }
 
-// pruneEmpty takes out what the steps left without a value, once all are done: one
-// may clear an e-mail address and the next one fill it again.
+// pruneEmpty removes the list elements and extensions that the steps left empty. It runs after the last step, because
+// one step may clear an email address and the next one set it again.
 func (e *editor) pruneEmpty(steps []step) {
 	for _, s := range steps {
 		a := s.path.Attr
@@ -110,7 +110,8 @@ func (e *editor) pruneEmpty(steps []step) {
 	}
 }
 
-// parentObject is the object that has the attribute: the document or an extension.
+// parentObject returns the object that contains the attributes of a schema: the resource itself if urn is empty, or
+// else the extension's object, which is created if it is missing.
 func (e *editor) parentObject(urn string) schema.Object {
 	if urn == "" {
 		return e.o
@@ -155,8 +156,7 @@ func applySingleValued(parent schema.Object, s step) {
 	}
 }
 
-// applySubAttribute sets or clears attribute.sub of a single-valued complex
-// attribute.
+// applySubAttribute sets or clears a sub-attribute of a single-valued complex attribute.
 func applySubAttribute(parent schema.Object, s step) {
 	name := s.path.Attr.Name
 	old, _ := parent[name].(schema.Object)
@@ -168,7 +168,7 @@ func applySubAttribute(parent schema.Object, s step) {
 	}
 }
 
-// applyToComplex returns a complex value after a step on one of its sub-attributes.
+// applyToComplex applies a step that targets a sub-attribute to the complex value old, and returns the result.
 func (s *step) applyToComplex(old schema.Object) schema.Object {
 	name, value := s.path.Sub.Name, s.value
 	existing, isList := old[name].([]any)
@@ -183,8 +183,8 @@ func (s *step) applyToComplex(old schema.Object) schema.Object {
 	return merge(old, schema.Object{name: value})
 }
 
-// applyToList returns a list within a complex value after a step added to it, or took
-// some of it away; nil is an empty one.
+// applyToList adds the step's values to a multi-valued sub-attribute, or removes them from it. It returns the new list,
+// or nil if the list is empty.
 func (s *step) applyToList(list []any) any {
 	a := s.path.Sub
 	if list = slices.Clone(list); s.verb == add {
@@ -198,9 +198,9 @@ func (s *step) applyToList(list []any) any {
 	return list
 }
 
-// merge returns a complex value with some sub-attributes set, or cleared where the
-// fresh one has nil. A new value outdates the reference to the old one, and a
-// reference to another one the old value.
+// merge returns a copy of the complex value old with the sub-attributes of update applied. A nil entry in update clears
+// the sub-attribute. To keep "value" and "$ref" consistent, a new "value" drops the old "$ref", and a "$ref" to a
+// different resource drops the old "value".
 func merge(old, update schema.Object) schema.Object {
 	merged := make(schema.Object, len(old)+len(update))
 	for k, v := range old {

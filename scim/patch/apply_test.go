@@ -10,12 +10,12 @@ import (
 
 const enterprise = schema.EnterpriseURN
 
-// patchBody wraps operations, written in JSON, into a PATCH body.
+// patchBody returns a PATCH body with the given comma-separated JSON operations.
 func patchBody(operations string) []byte {
 	return []byte(`{"schemas":["` + URN + `"],"Operations":[` + operations + `]}`)
 }
 
-// mustParseResource parses a body as POST does.
+// mustParseResource parses body as the resource in a POST request.
 func mustParseResource(t testing.TB, rt *schema.ResourceType, body string) schema.Object {
 	t.Helper()
 	o, _, err := schema.Parse(rt, []byte(body), schema.Interop())
@@ -25,7 +25,7 @@ func mustParseResource(t testing.TB, rt *schema.ResourceType, body string) schem
 	return o
 }
 
-// encodeAttributes shows a document without its schemas.
+// encodeAttributes returns the stored JSON of a resource, without the "schemas" attribute.
 func encodeAttributes(rt *schema.ResourceType, o schema.Object) string {
 	_, rest, _ := strings.Cut(string(schema.Encode(rt, o)), "]")
 	return "{" + strings.TrimPrefix(rest, ",")
@@ -399,7 +399,7 @@ func TestCompile_reportsQuirks(t *testing.T) {
 	}
 }
 
-// formatQuirks lists quirks as name:path.
+// formatQuirks returns the quirks as space-separated name:path pairs.
 func formatQuirks(list []schema.QuirkUse) string {
 	parts := make([]string, len(list))
 	for i, c := range list {

@@ -7,9 +7,9 @@ import (
 	"domicile/scim/schema"
 )
 
-// Read reads the body of a POST or PUT: schema.Read for what is named as an
-// attribute, and for names that lead below one, such as name.givenName, what an
-// add without path makes of them. v is what schema.DecodeJSON gave.
+// Read reads the body of a POST or PUT request, as decoded by schema.DecodeJSON. Keys that are attribute names are
+// handled by schema.Read. Keys that are paths into an attribute, such as name.givenName, are then applied like an add
+// operation without a path.
 func Read(rt *schema.ResourceType, v any, d schema.Dialect) (schema.Object, []schema.QuirkUse, error) {
 	paths := schema.Object{}
 	if body, ok := v.(schema.Object); ok {
@@ -38,9 +38,9 @@ func Read(rt *schema.ResourceType, v any, d schema.Dialect) (schema.Object, []sc
 	return change.Attributes, change.Quirks, nil
 }
 
-// extractPaths returns a body, or what stands in it under the URN of a schema,
-// without the keys that lead below an attribute. Those are put into paths. The
-// body itself is left as it is, since it may be read again.
+// extractPaths moves the keys that are paths into an attribute from body to paths, and returns the remaining keys. If
+// body is the object under a schema's URN, within is that schema. body itself is not modified, because it may be read
+// again.
 func extractPaths(rt *schema.ResourceType, within *schema.Schema, body, paths schema.Object) schema.Object {
 	rest, cloned := body, false
 	cloneOnce := func() {

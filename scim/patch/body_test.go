@@ -7,7 +7,7 @@ import (
 	"domicile/scim/schema"
 )
 
-// A body may name what is below an attribute, wherever a name can stand.
+// A POST or PUT body may use a path to a sub-attribute wherever an attribute name is allowed.
 func TestRead(t *testing.T) {
 	for name, c := range map[string]struct {
 		rt         *schema.ResourceType

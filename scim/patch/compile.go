@@ -10,7 +10,7 @@ import (
 	"domicile/scim/schema"
 )
 
-// compileWithPath compiles an operation that names its target.
+// compileWithPath compiles an operation that has a path.
 func (c *compiler) compileWithPath(v verb, text string, value any, has bool) error {
 	path, err := c.parsePath(text)
 	if err != nil {
@@ -34,7 +34,8 @@ func (c *compiler) parsePath(text string) (filter.Path, error) {
 	return path, err
 }
 
-// checkWritable refuses what an explicit path may not change (RFC 7644 §3.5.2).
+// checkWritable returns an error if the path targets a readOnly attribute or the operation removes a required one (RFC
+// 7644 §3.5.2).
 func checkWritable(v verb, path filter.Path) error {
 	for _, a := range []*schema.Attribute{path.Attr, path.Sub} {
 		if a == nil {
@@ -50,10 +51,9 @@ func checkWritable(v verb, path filter.Path) error {
 	return nil
 }
 
-// compileWithoutPath compiles an operation whose value is an object of attributes
-// (RFC 7644 §3.5.2.1), or what stands in it under the URN of a schema, which is
-// within then. Its keys may be paths. What is readOnly or unknown is left alone:
-// clients put whole resources here.
+// compileWithoutPath compiles an operation whose value is an object of attributes (RFC 7644 §3.5.2.1). If o is the
+// object under a schema's URN, within is that schema. The keys of o may be paths. Unknown and readOnly attributes are
+// ignored, because clients send whole resources here.
 func (c *compiler) compileWithoutPath(v verb, within *schema.Schema, o schema.Object) error {
 	for _, key := range slices.Sorted(maps.Keys(o)) {
 		text, ref, known := c.reader.ResolveKey(c.rt, within, key)
@@ -85,8 +85,9 @@ func isReadOnly(path filter.Path) bool {
 	return path.Attr.Mutability == schema.ReadOnly || path.Sub != nil && path.Sub.Mutability == schema.ReadOnly
 }
 
-// compileSchemaOperation compiles an operation on what a schema's URN names: with an object
-// of attributes it is one on each of them, without a value it clears an extension.
+// compileSchemaOperation compiles an operation whose target is a schema URN. If the value is an object of attributes,
+// the operation applies to each of them. Otherwise it clears the extension, except that adding null or an empty object
+// has no effect.
 func (c *compiler) compileSchemaOperation(v verb, urn string, value any) error {
 	o, err := c.reader.ReadSchemaObject(urn, value)
 	switch {
@@ -103,14 +104,14 @@ func (c *compiler) compileSchemaOperation(v verb, urn string, value any) error {
 	return nil
 }
 
-// unassignErrorTypes are the errors of operations that would leave an attribute without a value
-// that always has one.
+// unassignErrorTypes has, for each verb, the scimType to return if the operation would unassign an attribute that must
+// always have a value.
 var unassignErrorTypes = [...]string{add: schema.InvalidValue, replace: schema.InvalidValue, remove: schema.Mutability}
 
-// compileAttribute compiles an operation on one attribute, whose value it checks.
+// compileAttribute compiles an operation on one attribute and validates its value.
 func (c *compiler) compileAttribute(v verb, path filter.Path, value any) error {
 	if v == add && value == "" && !path.Attr.Linked {
-		v = remove // templates write it for "none"; but nobody leaves a group by an add
+		v = remove // templates send "" to clear an attribute, but an add must never remove group members
 	}
 	s := step{verb: v, path: path, hasValue: isValueGiven(v, path, value), bare: isList(path) && isBareValue(value)}
 	if v == remove && s.hasValue {
@@ -118,7 +119,7 @@ func (c *compiler) compileAttribute(v verb, path filter.Path, value any) error {
 	}
 	switch {
 	case path.Attr.Mutability == schema.WriteOnly:
-		return nil // a password is accepted and dropped
+		return nil // passwords are accepted and discarded
 	case isSchemas(path):
 		return c.compileSchemas(s, value)
 	case path.Attr.Linked:
@@ -130,14 +131,14 @@ func (c *compiler) compileAttribute(v verb, path filter.Path, value any) error {
 		return err
 	}
 	if c.reader.SawUnknown && path.Attr.MultiValued && path.Attr.IsEmpty(s.value) {
-		return nil // all that it says was left out, which is no reason to empty a list
+		return nil // the value had only unknown sub-attributes, which must not clear the list
 	}
 	if path.Attr.AlwaysSet && (v == remove || s.value == nil) {
 		return schema.NewError(unassignErrorTypes[v], path.String(), "%s is always true or false and cannot be taken away; replace it by one of them", path)
 	}
 	if v == remove && s.hasValue && s.value == nil {
 		if path.Target().MultiValued {
-			return nil // to remove none of a list is nothing
+			return nil // removing no elements from a list has no effect
 		}
 		s.hasValue = false
 	}
@@ -145,18 +146,18 @@ func (c *compiler) compileAttribute(v verb, path filter.Path, value any) error {
 	return nil
 }
 
-// isList tells a path that leads to a list as a whole.
+// isList reports whether the path targets an entire multi-valued attribute or sub-attribute.
 func isList(path filter.Path) bool {
 	return path.Target().MultiValued && (path.Sub != nil || path.Filter == nil)
 }
 
-// isValueGiven reports whether a value means something to its operation. Where a list is
-// to lose values, an empty one names none of them, while null and "" say nothing.
+// isValueGiven reports whether the operation has a meaningful value. For a remove operation on a list, an empty list
+// counts as a value that matches no elements, while null and "" count as no value.
 func isValueGiven(v verb, path filter.Path, value any) bool {
 	return !schema.IsUnassigned(value) || v == remove && isList(path) && value != nil && value != ""
 }
 
-// isBareValue tells a value that is no list and no object, or a list of one such.
+// isBareValue reports whether value is a string or a number, either alone or as the only element of a list.
 func isBareValue(value any) bool {
 	if list, ok := value.([]any); ok && len(list) == 1 {
 		value = list[0]
@@ -168,7 +169,7 @@ func isBareValue(value any) bool {
 	return false
 }
 
-// readValue reads a step's value as what the path leads to.
+// readValue converts the value of a step to the canonical form of the target attribute.
 func (c *compiler) readValue(s step, value any) (any, error) {
 	name, a := s.path.String(), s.path.Target()
 	switch {
@@ -182,8 +183,8 @@ func (c *compiler) readValue(s step, value any) (any, error) {
 	return c.reader.ReadValue(a, name, value)
 }
 
-// compileSchemas compiles an operation on schemas. Only dropping an extension has
-// an effect; an extension comes into use with its first value.
+// compileSchemas compiles an operation on the "schemas" attribute. Its only possible effect is to drop extensions,
+// because an extension is listed automatically once it has a value.
 func (c *compiler) compileSchemas(s step, value any) error {
 	if s.verb == remove || s.path.Filter != nil {
 		return schema.NewError(schema.Mutability, "schemas", "schemas cannot be removed; replace it, or remove an extension by its URN")

@@ -11,7 +11,8 @@ import (
 	"domicile/scim/schema"
 )
 
-// TestApply_differential compares random PATCH documents with the naive map, under strict, where the RFC alone decides.
+// TestApply_differential compares the results of random PATCH documents with those of a reference implementation. It
+// uses the strict dialect, which follows the RFC.
 func TestApply_differential(t *testing.T) {
 	for seed := range uint64(400) {
 		runDifferential(t, seed)
@@ -23,7 +24,8 @@ func FuzzApply_differential(f *testing.F) {
 	f.Fuzz(func(t *testing.T, seed uint64) { runDifferential(t, seed) })
 }
 
-// runDifferential runs one random history of a user, on both.
+// runDifferential applies a random sequence of PATCH documents to a user, with both Compile and the reference
+// implementation, and compares the results.
 func runDifferential(t *testing.T, seed uint64) {
 	t.Helper()
 	rt := schema.User()
@@ -81,7 +83,7 @@ func cloneUser(t *testing.T, n referenceUser) referenceUser {
 	return c
 }
 
-// encodeOperation writes an operation as a client would.
+// encodeOperation returns the JSON of an operation, as a client would send it.
 func encodeOperation(t *testing.T, verb string, to target, value any, given bool) string {
 	t.Helper()
 	path := to.attr
@@ -109,7 +111,7 @@ func encodeOperation(t *testing.T, verb string, to target, value any, given bool
 	return string(text)
 }
 
-// generator makes random operations.
+// generator generates random PATCH operations.
 type generator struct{ *rand.Rand }
 
 func pick[T any](d generator, from ...T) T { return from[d.IntN(len(from))] }
@@ -144,7 +146,7 @@ func (d generator) randomOperation() (verb string, t target, value any, given bo
 	return verb, t, value, given
 }
 
-// randomMultiValued is a random operation on many values.
+// randomMultiValued returns a random target and value for an operation on a multi-valued attribute.
 func (d generator) randomMultiValued(verb string) (t target, value any) {
 	t.attr = pick(d, multiValuedAttributes...)
 	main := map[string]string{"emails": "value", "addresses": "locality"}[t.attr]

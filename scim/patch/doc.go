@@ -1,9 +1,8 @@
-// Package patch compiles a PATCH document (RFC 7644 §3.5.2), in any dialect an
-// identity provider speaks, into one typed Change. It never reads or recomputes
-// a group's member list: membership leaves it as a delta by id.
+// Package patch compiles a SCIM PATCH document (RFC 7644 §3.5.2), in the dialect of any supported identity provider,
+// into a typed Change. It never reads or recomputes a group's member list. Membership changes are returned as a delta
+// of member IDs.
 //
-// ParseDocument does everything that does not need the resource, so that a bad
-// document is refused before the resource is looked up; Document.Apply does the
-// rest on a copy, so that one failing operation leaves nothing behind.
-// DESIGN.md says why.
+// ParseDocument performs all checks that do not need the resource, so an invalid document is rejected before the
+// resource is looked up. Document.Apply does the rest on a copy of the resource, so a failed operation has no effect.
+// DESIGN.md explains the design.
 package patch

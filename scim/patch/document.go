@@ -10,14 +10,14 @@ import (
 	"domicile/scim/schema"
 )
 
-// URN is the schema of a PATCH document.
+// URN is the schema URN of a PATCH document.
 const URN = "urn:ietf:params:scim:api:messages:2.0:PatchOp"
 
-// MaxOperations bounds the operations of one document.
+// MaxOperations is the maximum number of operations in a document.
 const MaxOperations = 2000
 
-// LimitError says that a document is larger than the server takes: 413, never a
-// silent cut.
+// LimitError reports that a document exceeds a limit of the server. The request fails with status 413; the document is
+// never silently truncated.
 type LimitError struct {
 	What  string
 	Limit int
@@ -27,9 +27,8 @@ func (e *LimitError) Error() string {
 	return fmt.Sprintf("a PATCH may hold at most %d %s", e.Limit, e.What)
 }
 
-// Document is a PATCH document whose syntax, paths and values were checked. It
-// is immutable and can be applied any number of times, for example again on a
-// fresh view after a conflict.
+// Document is a PATCH document whose syntax, paths and values have been validated. It is immutable and can be applied
+// any number of times, for example to a newer view after a version conflict.
 type Document struct {
 	rt      *schema.ResourceType
 	dialect schema.Dialect
@@ -37,7 +36,7 @@ type Document struct {
 	quirks  schema.Quirks
 }
 
-// verb is what an operation does.
+// verb is the "op" of a PATCH operation.
 type verb uint8
 
 const (
@@ -50,26 +49,24 @@ var verbNames = [...]string{"add", "replace", "remove"}
 
 func (v verb) String() string { return verbNames[v] }
 
-// step is one operation on one target; a pathless operation makes one for each
-// of its keys.
+// step is one operation on one target. An operation without a path is compiled into one step for each key of its value.
 type step struct {
 	verb verb
 	path filter.Path
-	// hasValue tells that the operation said something: to add, or what to remove.
+	// hasValue is true if the operation specifies a value to add, set or remove.
 	hasValue bool
-	// bare tells that the value stands in place of a list, without labels.
+	// bare is true if a list was given as a single string or number, without labels such as "type".
 	bare bool
-	// value is canonical: nil means no value. Sub-attributes of complex values
-	// that were cleared are nil entries.
+	// value is in canonical form, or nil if there is no value. In a complex value, a nil entry clears that
+	// sub-attribute.
 	value any
-	// members are the ids that a step on a group's members names.
+	// members lists the group members that the step adds or removes.
 	members []schema.Member
-	// urns is the list that a step on schemas names.
+	// urns lists the extension URNs of a step on the "schemas" attribute.
 	urns []string
 }
 
-// ParseDocument reads and checks a PATCH body. Errors are *schema.Error, or
-// *LimitError.
+// ParseDocument parses and validates the body of a PATCH request. Errors are of type *schema.Error or *LimitError.
 func ParseDocument(rt *schema.ResourceType, body []byte, d schema.Dialect) (*Document, error) {
 	v, err := schema.DecodeJSON(body)
 	if err != nil {
@@ -78,8 +75,8 @@ func ParseDocument(rt *schema.ResourceType, body []byte, d schema.Dialect) (*Doc
 	return ReadDocument(rt, v, d)
 }
 
-// ReadDocument is ParseDocument for a value that schema.DecodeJSON gave, such as
-// the data of a Bulk operation.
+// ReadDocument is like ParseDocument, but takes a value that schema.DecodeJSON has already decoded, such as the data of
+// a bulk operation.
 func ReadDocument(rt *schema.ResourceType, v any, d schema.Dialect) (*Document, error) {
 	body, ok := v.(schema.Object)
 	if !ok {
@@ -98,7 +95,8 @@ func ReadDocument(rt *schema.ResourceType, v any, d schema.Dialect) (*Document, 
 	return c.document(), nil
 }
 
-// addOperationNumber says which operation an error is about, when there are several.
+// addOperationNumber prefixes the error's detail with the number of the failed operation, if the document has more than
+// one.
 func addOperationNumber(err error, i, n int) error {
 	e, ok := err.(*schema.Error)
 	if !ok || n == 1 {
@@ -112,7 +110,7 @@ type compiler struct {
 	rt     *schema.ResourceType
 	reader schema.Reader
 	steps  []step
-	// terms counts the comparisons that members are chosen by.
+	// terms counts the comparisons in member filters. It is limited by maxMemberTerms.
 	terms int
 }
 
@@ -126,8 +124,8 @@ func (c *compiler) document() *Document {
 
 func (c *compiler) tolerate(t schema.Quirk, path string) bool { return c.reader.Tolerate(t, path) }
 
-// splitFields sorts the members of an object by the names it may have; letter case
-// is a matter of dialect.
+// splitFields separates the fields of o that have one of the given names from the extra keys. Names are matched
+// case-insensitively if the dialect allows it.
 func (c *compiler) splitFields(o schema.Object, names ...string) (known schema.Object, extra []string, err error) {
 	known = schema.Object{}
 	for _, key := range slices.Sorted(maps.Keys(o)) {
@@ -145,7 +143,7 @@ func (c *compiler) splitFields(o schema.Object, names ...string) (known schema.O
 	return known, extra, nil
 }
 
-// readEnvelope checks what is around the operations.
+// readEnvelope validates the top-level fields of a PATCH body and returns its operations.
 func (c *compiler) readEnvelope(body schema.Object) ([]any, error) {
 	known, extra, err := c.splitFields(body, "schemas", "Operations")
 	if err != nil {
@@ -172,7 +170,7 @@ func (c *compiler) readEnvelope(body schema.Object) ([]any, error) {
 	return operations, nil
 }
 
-// compileOperation compiles one element of Operations.
+// compileOperation compiles one element of the Operations list.
 func (c *compiler) compileOperation(v any) error {
 	o, ok := v.(schema.Object)
 	if !ok {

@@ -7,7 +7,7 @@ import (
 	"domicile/scim/schema"
 )
 
-// withTestExtensions returns a resource type with three schemas of an organization's own, whose URNs are prefixes of each other.
+// withTestExtensions returns rt with three custom schemas whose URNs are prefixes of one another.
 func withTestExtensions(t testing.TB, rt *schema.ResourceType) *schema.ResourceType {
 	t.Helper()
 	var extensions []schema.Extension

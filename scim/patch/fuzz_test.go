@@ -11,8 +11,8 @@ import (
 	"domicile/scim/scimtest"
 )
 
-// FuzzDocument: a document is refused in the protocol's words, with nothing changed, or gives a valid resource whose stored
-// form is stable.
+// FuzzDocument checks that a PATCH document is either rejected with a SCIM error and changes nothing, or produces a
+// valid resource whose stored form is stable.
 func FuzzDocument(f *testing.F) {
 	for _, body := range append(scimtest.Corpus(f).Patches, scimtest.FuzzSeeds(scimtest.HostileJSON())...) {
 		f.Add([]byte(body))
@@ -41,8 +41,8 @@ func FuzzDocument(f *testing.F) {
 	})
 }
 
-// FuzzRead: a body with paths among its keys is refused in the protocol's words, or gives a resource that could have been
-// sent without them.
+// FuzzRead checks that a body whose keys include paths is either rejected with a SCIM error, or produces a resource
+// that could also have been sent without paths.
 func FuzzRead(f *testing.F) {
 	for _, body := range scimtest.Corpus(f).Users {
 		f.Add([]byte(body))
@@ -66,7 +66,7 @@ func FuzzRead(f *testing.F) {
 	})
 }
 
-// checkCompile compiles a document and checks what must hold of the outcome.
+// checkCompile compiles a PATCH document and checks the invariants of the result.
 func checkCompile(t *testing.T, rt *schema.ResourceType, body []byte, current schema.Object, d schema.Dialect) {
 	t.Helper()
 	before := string(schema.Encode(rt, current))
@@ -102,11 +102,11 @@ func checkCompile(t *testing.T, rt *schema.ResourceType, body []byte, current sc
 	}
 }
 
-// checkValidResource checks that a changed resource is one that could have been created.
+// checkValidResource checks that a patched resource could also have been created with POST.
 func checkValidResource(t *testing.T, rt *schema.ResourceType, o schema.Object, stored string) {
 	t.Helper()
 	plain := schema.Strict()
-	plain = plain.Without(schema.JSONText) // so that JSON text within a value is not read once more
+	plain = plain.Without(schema.JSONText) // do not parse JSON inside string values a second time
 	reparsed, _, err := schema.Parse(rt, []byte(stored), plain)
 	if err != nil {
 		t.Fatalf("%s could not have been created: %v", stored, err)
@@ -123,7 +123,7 @@ func checkValidResource(t *testing.T, rt *schema.ResourceType, o schema.Object, 
 	}
 }
 
-// TestHostile: every hostile body and path is refused, under every dialect.
+// TestHostile checks that every hostile body and path is rejected in every dialect.
 func TestHostile(t *testing.T) {
 	rt := schema.User()
 	for _, d := range []schema.Dialect{schema.Interop(), schema.Strict()} {
@@ -145,7 +145,7 @@ func TestHostile(t *testing.T) {
 	}
 }
 
-// TestCompile_takesLinearTime: what a document costs grows with its length, not with the square of it.
+// The time to compile a document grows linearly with its length, not quadratically.
 func TestCompile_takesLinearTime(t *testing.T) {
 	list := func(n int, format string) string {
 		items := make([]string, n)
@@ -165,7 +165,7 @@ func TestCompile_takesLinearTime(t *testing.T) {
 		rt      *schema.ResourceType
 		current schema.Object
 		body    []byte
-		limit   bool // beyond it: a LimitError
+		limit   bool // whether a LimitError is expected
 	}{
 		"removal by value":     {user, many, times(60, `{"op":"remove","path":"emails","value":[`+list(900, `"b%d"`)+`]}`), false},
 		"filters on values":    {user, many, times(500, `{"op":"replace","path":"emails[not (display co \"q\") and not (type co \"q\")].display","value":"d"}`), false},

@@ -5,39 +5,37 @@ import (
 	"domicile/scim/schema"
 )
 
-// Mode says how the members of a group change.
+// Mode specifies how the members of a group change.
 type Mode uint8
 
 // The modes of a MembersChange.
 const (
-	// None leaves the members alone.
+	// None leaves the members unchanged.
 	None Mode = iota
-	// Delta adds and removes some members and leaves the others alone.
+	// Delta adds and removes some members and leaves the others unchanged.
 	Delta
-	// Replace makes Add the whole list of members.
+	// Replace replaces all members with those in Add.
 	Replace
 )
 
-// MembersChange is what a PATCH does to a group's members. It does not depend
-// on the members the group has. A Delta is applied as a set: no id is in both
-// Add and Remove.
+// MembersChange describes how a PATCH changes the members of a group. It does not depend on the group's current
+// members. In a Delta, no ID is in both Add and Remove, so the order in which they are applied does not matter.
 type MembersChange struct {
 	Mode   Mode
 	Add    []schema.Member
 	Remove []string
-	// RemoveMatching, if not nil, is a filter relative to one member, with value,
-	// type, display and $ref. In a Delta, each member that the group has before
-	// the change, that matches and that is not in Add, is removed too. Only the
-	// caller knows the members, so it resolves this to ids.
+	// RemoveMatching, if not nil, is a filter on a member's value, type, display and $ref sub-attributes. In a Delta,
+	// every existing member that matches the filter and is not in Add is also removed. The caller must resolve the
+	// filter to IDs, because only the caller knows the members.
 	RemoveMatching filter.Node
 }
 
-// maxMemberTerms bounds the comparisons by which a document chooses members that
-// it does not name: each is made with every member.
+// maxMemberTerms limits the number of comparisons in a document's filters that select members other than by ID. Each
+// such comparison is evaluated for every member of the group.
 const maxMemberTerms = 32
 
-// compileMembers compiles an operation on members. Members are changed by adding
-// and removing them, never in place (RFC 7643 §4.2).
+// compileMembers compiles an operation on the members of a group. Members can be added and removed, but not modified in
+// place (RFC 7643 §4.2).
 func (c *compiler) compileMembers(s step, value any) error {
 	name := s.path.String()
 	if s.path.Sub != nil {
@@ -59,7 +57,7 @@ func (c *compiler) compileMembers(s step, value any) error {
 	case s.verb == remove && !s.hasValue:
 		s.verb = replace
 	case s.verb != replace && len(s.members) == 0:
-		return nil // add or remove nobody
+		return nil // no members to add or remove
 	}
 	c.steps = append(c.steps, s)
 	return nil
@@ -76,10 +74,10 @@ func (c *compiler) readMembers(name string, value any) ([]schema.Member, error) 
 	return schema.Members(schema.Object{"members": v}), nil
 }
 
-// compileMemberFilter compiles members[filter]. A filter that only names ids is
-// itself the list of ids.
+// compileMemberFilter compiles an operation on members[filter]. A filter that only compares IDs for equality is
+// converted to the list of those IDs.
 func (c *compiler) compileMemberFilter(s step) error {
-	if s.verb == remove && s.hasValue { // both the path and the value say who
+	if s.verb == remove && s.hasValue { // a member must match both the filter and the value
 		s.path.Filter = filter.And{s.path.Filter, filterByIDs(s.path.Attr, s.members)}
 	}
 	ids, byID := filter.Values(s.path.Filter, "value")
@@ -102,11 +100,11 @@ func (c *compiler) compileMemberFilter(s step) error {
 	s.path.Filter = nil
 	switch s.verb {
 	case remove:
-		if len(ids) > 0 { // without any, the step would be about all
+		if len(ids) > 0 { // a step without IDs would mean all members
 			c.steps = append(c.steps, s)
 		}
 	case add:
-		// The member is the one the filter names; the value can only describe it.
+		// The filter identifies the member to add, so the value is not used.
 		c.steps = append(c.steps, s)
 	case replace:
 		s.verb = remove
@@ -115,8 +113,7 @@ func (c *compiler) compileMemberFilter(s step) error {
 	return nil
 }
 
-// memberChanges gathers the steps on members, in order, into one MembersChange: the last
-// step on an id wins.
+// memberChanges combines a document's steps on members, in order, into one MembersChange. The last step on an ID wins.
 type memberChanges struct {
 	replaced bool
 	touched  bool
@@ -125,11 +122,11 @@ type memberChanges struct {
 	matching filter.Node
 }
 
-// pendingMember is what will become of one id.
+// pendingMember is the state of one member after the steps applied so far.
 type pendingMember struct {
 	member  schema.Member
 	present bool
-	object  schema.Object // the member as filters see it, once one looked
+	object  schema.Object // the member in the form that filters match; computed on first use
 }
 
 func (f *memberChanges) apply(s step) {
@@ -163,8 +160,8 @@ func (f *memberChanges) set(m schema.Member, present bool) {
 	f.order = append(f.order, m.ID)
 }
 
-// removeMatching removes what the document itself added, judged by what it said
-// of it, and leaves the members the group already has to the caller.
+// removeMatching removes the matching members that the document itself added, based on the sub-attributes that the
+// document gave them. It also records the filter, so that the caller can apply it to the group's existing members.
 func (f *memberChanges) removeMatching(n filter.Node) {
 	for _, p := range f.state {
 		if p.object == nil {

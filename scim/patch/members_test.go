@@ -11,7 +11,7 @@ import (
 	"domicile/scim/schema"
 )
 
-// formatMembersChange writes a MembersChange in one line.
+// formatMembersChange returns a one-line summary of c.
 func formatMembersChange(c MembersChange) string {
 	var b strings.Builder
 	b.WriteString([]string{"none", "delta", "replace"}[c.Mode])
@@ -96,8 +96,8 @@ func TestMembers(t *testing.T) {
 	}
 }
 
-// TestMembers_model compares the folded change with a set that performs every
-// operation at once, for random documents and random groups.
+// TestMembers_model compares the combined MembersChange with a set to which each operation is applied immediately, for
+// random documents and groups.
 func TestMembers_model(t *testing.T) {
 	rt := schema.Group()
 	current := mustParseResource(t, rt, `{"displayName":"G"}`)
@@ -138,7 +138,7 @@ func sortedIDs(set map[string]bool) []string {
 	return ids
 }
 
-// applyRandomMemberOperation performs one operation on the model and writes it down.
+// applyRandomMemberOperation applies a random operation to the model and returns the operation as JSON.
 func applyRandomMemberOperation(rng *rand.Rand, model map[string]bool) string {
 	a, b := randomID(rng), randomID(rng)
 	list := fmt.Sprintf(`[{"value":%q},{"value":%q}]`, a, b)
@@ -172,7 +172,7 @@ func applyRandomMemberOperation(rng *rand.Rand, model map[string]bool) string {
 	}
 }
 
-// applyMembersChange does what the service and the ledger do with a change.
+// applyMembersChange applies c to a list of member IDs, as the SCIM service and the ledger do.
 func applyMembersChange(before []string, c MembersChange) []string {
 	set := map[string]bool{}
 	if c.Mode != Replace {

@@ -10,7 +10,7 @@ import (
 	"domicile/scim/schema"
 )
 
-// model is a naive user: some simple attributes and one list of e-mails.
+// model is a simplified user with a few simple attributes and a list of emails.
 type model struct {
 	simple map[string]string
 	emails []email
@@ -21,8 +21,8 @@ type email struct {
 	primary      string // "", "true" or "false"
 }
 
-// normalize makes the element at i the only primary one and drops repetitions, as
-// the RFCs demand after every operation.
+// normalize makes the email at index winner the only primary one and removes duplicates, as the RFCs require after
+// every operation. A negative winner leaves the primary flags unchanged.
 func (m *model) normalize(winner int) {
 	for i := range m.emails {
 		if winner >= 0 && i != winner && m.emails[i].primary == "true" {
@@ -64,7 +64,7 @@ func (m *model) String() string {
 	return b.String()
 }
 
-// formatAsModel reads a document into the model's form.
+// formatAsModel formats a resource in the same way as model.String.
 func formatAsModel(o schema.Object) string {
 	m := model{simple: map[string]string{}}
 	for _, name := range []string{"title", "nickName", "displayName"} {
@@ -111,7 +111,7 @@ func TestApply_model(t *testing.T) {
 	}
 }
 
-// applyRandomOperation performs a random operation on the model and writes it down.
+// applyRandomOperation applies a random operation to the model and returns the operation as JSON.
 func (m *model) applyRandomOperation(rng *rand.Rand) string {
 	pick := func(from ...string) string { return from[rng.IntN(len(from))] }
 	name, text, label := pick("title", "nickName", "displayName"), pick("x", "y"), pick("work", "home")
@@ -162,8 +162,8 @@ func (m *model) add(newEmail email) {
 	}
 }
 
-// setValue is replace of emails[type eq label].value: on every match, or on a
-// new element.
+// setValue models a replace operation on emails[type eq label].value. It updates every matching email, or adds one if
+// none matches.
 func (m *model) setValue(label, value string) {
 	found := false
 	for i := range m.emails {

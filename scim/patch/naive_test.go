@@ -7,17 +7,18 @@ import (
 	"strings"
 )
 
-// referenceUser is a user as a plain map, changed operation by operation as RFC 7644 §3.5.2 tells it, with no thought for speed and
-// none of the code under test. Errors are scimTypes.
+// referenceUser is a reference implementation of PATCH for a user stored in a plain map. It applies one operation at a
+// time as described in RFC 7644 §3.5.2, is not optimized, and shares no code with the implementation under test. The
+// text of each error is a scimType.
 type referenceUser map[string]any
 
-// target is what an operation is about, already taken apart: [urn:]attr[where].sub.
+// target is the parsed path of an operation: [urn:]attr[where].sub.
 type target struct {
 	urn, attr, sub string
 	where          *condition
 }
 
-// condition is a filter within brackets: one comparison.
+// condition is a value filter that consists of one comparison.
 type condition struct {
 	sub, op string
 	value   any
@@ -48,10 +49,10 @@ var (
 	errMutability   = errors.New("mutability")
 )
 
-// multiValuedAttributes are the attributes with many values.
+// multiValuedAttributes lists the multi-valued attributes that the reference implementation supports.
 var multiValuedAttributes = []string{"emails", "addresses"}
 
-// apply performs one operation. given tells that there was a value at all.
+// apply performs one operation. given reports whether the operation has a value.
 func (n referenceUser) apply(verb string, t target, value any, given bool) error {
 	if verb == "remove" && t.attr == "userName" {
 		return errMutability
@@ -99,7 +100,7 @@ func (n referenceUser) dropEmpty(name string) {
 	}
 }
 
-// prune takes out the elements that the operations of a document left without anything but labels.
+// prune removes the elements that have only labels left after all operations of a document.
 func (n referenceUser) prune() {
 	for _, name := range multiValuedAttributes {
 		list := slices.DeleteFunc(asList(n[name]), func(e any) bool { return hasOnlyLabels(e.(map[string]any)) })
@@ -118,7 +119,7 @@ func hasOnlyLabels(element map[string]any) bool {
 	return true
 }
 
-// overlay returns a copy of an object with other members on top; null and "" clear.
+// overlay returns a copy of old with the fields of update applied. A null or empty string removes the field.
 func overlay(old, update map[string]any) map[string]any {
 	out := maps.Clone(old)
 	if out == nil {
@@ -134,7 +135,8 @@ func overlay(old, update map[string]any) map[string]any {
 	return out
 }
 
-// sameElement reports whether two elements are one value: equal in value and type, or as a whole where there is no value.
+// sameElement reports whether two elements are duplicates. It compares "value" and "type", or the whole elements if
+// either has no "value".
 func sameElement(a, b map[string]any) bool {
 	if a["value"] == nil || b["value"] == nil {
 		return maps.Equal(a, b)
@@ -143,14 +145,14 @@ func sameElement(a, b map[string]any) bool {
 	return fold(a["value"]) == fold(b["value"]) && (a["type"] == nil) == (b["type"] == nil) && fold(a["type"]) == fold(b["type"])
 }
 
-// referenceApplyMultiValued performs an operation on an attribute with many values.
+// referenceApplyMultiValued applies an operation to a multi-valued attribute.
 func referenceApplyMultiValued(parent map[string]any, verb string, t target, value any, given bool) error {
 	var list []map[string]any
 	for _, element := range asList(parent[t.attr]) {
 		list = append(list, element.(map[string]any))
 	}
 	newElements, err := parseElements(value)
-	if verb == "remove" { // what is named may be primary as often as it likes
+	if verb == "remove" { // a remove operation may list several primary values
 		err = nil
 	}
 	if err != nil {
@@ -188,8 +190,8 @@ func referenceApplyMultiValued(parent map[string]any, verb string, t target, val
 	return storeList(parent, t.attr, list, touched)
 }
 
-// identifies reports whether an element agrees with all that a description says to identify it: with its labels, if it says
-// nothing else.
+// identifies reports whether element matches all identifying sub-attributes of description. The labels primary and
+// display are compared only if description has no other sub-attributes.
 func identifies(description, element map[string]any) bool {
 	criteria := overlay(nil, description)
 	identifying := maps.Clone(criteria)
@@ -206,7 +208,8 @@ func identifies(description, element map[string]any) bool {
 	return len(criteria) > 0
 }
 
-// referenceApplyToMatches performs an operation on the elements that its condition selects, on all without one.
+// referenceApplyToMatches applies an operation to the elements that match its condition, or to all elements if it has
+// none.
 func referenceApplyToMatches(list []map[string]any, verb string, t target, value any, touched map[int]bool) ([]map[string]any, error) {
 	var kept []map[string]any
 	found := false
@@ -254,7 +257,8 @@ func referenceApplyToMatches(list []map[string]any, verb string, t target, value
 	return append(kept, created), nil
 }
 
-// impliedElement is what a condition says an element to be like.
+// impliedElement returns the sub-attributes that an element must have to satisfy an "eq" condition. For other
+// conditions, the result is empty.
 func (c *condition) impliedElement() map[string]any {
 	if c.op == "eq" {
 		return map[string]any{c.sub: c.value}
@@ -272,7 +276,8 @@ func asList(v any) []any {
 	return []any{v}
 }
 
-// parseElements reads the value of an operation as a list; two primary values are one too many.
+// parseElements converts the value of an operation to a list of elements. It returns an error if more than one is
+// primary.
 func parseElements(value any) ([]map[string]any, error) {
 	var list []map[string]any
 	primaries := 0
@@ -293,7 +298,8 @@ func parseElements(value any) ([]map[string]any, error) {
 	return dedupeElements(list), nil
 }
 
-// dedupeElements drops repeated elements; the first stays, and is primary if one of them was.
+// dedupeElements removes duplicate elements. The first occurrence is kept, and becomes primary if any of its duplicates
+// was.
 func dedupeElements(list []map[string]any) []map[string]any {
 	var kept []map[string]any
 	for _, e := range list {
@@ -308,7 +314,7 @@ func dedupeElements(list []map[string]any) []map[string]any {
 	return kept
 }
 
-// storeList makes a primary element that was touched the only one, and stores the list.
+// storeList makes a primary element that the operation changed the only primary one, and stores the list in parent.
 func storeList(parent map[string]any, attr string, list []map[string]any, touched map[int]bool) error {
 	winner := -1
 	for i := range list {

@@ -8,9 +8,8 @@ import (
 	"domicile/scim/schema"
 )
 
-// valueList is a multi-valued attribute while a step works on it. chosen holds the
-// indexes of the elements that the step made or changed: a primary value among
-// them wins over all others.
+// valueList holds the elements of a multi-valued attribute while a step is applied. changed has the indexes of the
+// elements that the step created or modified. If one of those is primary, it becomes the only primary element.
 type valueList struct {
 	list    []any
 	changed []int
@@ -21,13 +20,13 @@ func (v *valueList) append(element any) {
 	v.list = append(v.list, element)
 }
 
-// set puts a new element in the place of another.
+// set replaces the element at index i and marks it as changed.
 func (v *valueList) set(i int, element any) {
 	v.changed = append(v.changed, i)
 	v.list[i] = element
 }
 
-// applyMultiValued performs a step on a multi-valued attribute.
+// applyMultiValued applies a step to a multi-valued attribute.
 func (e *editor) applyMultiValued(parent schema.Object, s step) error {
 	a := s.path.Attr
 	list, _ := parent[a.Name].([]any)
@@ -64,8 +63,7 @@ func (e *editor) applyMultiValued(parent schema.Object, s step) error {
 	return nil
 }
 
-// cloneElements copies the elements of a step's value, because a Document may be applied
-// more than once.
+// cloneElements copies the elements of a step's value, because a Document may be applied more than once.
 func cloneElements(value any) []any {
 	list, _ := value.([]any)
 	copies := make([]any, len(list))
@@ -78,8 +76,8 @@ func cloneElements(value any) []any {
 	return copies
 }
 
-// addValues appends elements. One that is there already is not repeated; what
-// else the new one says, such as primary, is merged into it.
+// addValues appends the elements of value to the list. If the list already contains an element, its other
+// sub-attributes, such as primary, are merged into the existing element instead.
 func addValues(v *valueList, a *schema.Attribute, value any) {
 	indexByKey := make(map[string]int, len(v.list))
 	for i, element := range v.list {
@@ -100,15 +98,15 @@ func addValues(v *valueList, a *schema.Attribute, value any) {
 	}
 }
 
-// mergeDuplicate merges what a repeated element says beside its value and type,
-// whose spelling stays.
+// mergeDuplicate merges the duplicate element o into existing. The existing element keeps its spelling of "value" and
+// "type".
 func mergeDuplicate(existing, o schema.Object) schema.Object {
 	update := maps.Clone(o)
 	update["value"], update["type"] = existing["value"], existing["type"]
 	return merge(existing, update)
 }
 
-// applyToMatches performs a step on the elements that the path selects.
+// applyToMatches applies a step to the elements that match its path.
 func (e *editor) applyToMatches(v *valueList, s step) error {
 	var matches []int
 	for i, element := range v.list {
@@ -150,9 +148,9 @@ func omitIndexes(list []any, indexes []int) []any {
 	return kept
 }
 
-// replaceElement puts a new value in the place of a matching one: merged for
-// add, whole for replace. What the filter says of the element stays true unless
-// the new value says otherwise, so that the same path finds it again.
+// replaceElement applies the step's value to the matching element at index i. An add merges the value into the element,
+// and a replace overwrites the element. The sub-attributes that the filter tests for equality are kept unless the value
+// changes them, so that the same path matches the element again.
 func replaceElement(v *valueList, i int, s step) {
 	o, ok := s.value.(schema.Object)
 	if !ok {
@@ -168,11 +166,11 @@ func replaceElement(v *valueList, i int, s step) {
 	v.set(i, merge(base, o))
 }
 
-// upsertQuirks is what lets an operation create the value that it does not find.
+// upsertQuirks has, for each verb, the quirk that allows the operation to create an element if none matches.
 var upsertQuirks = [...]schema.Quirk{add: schema.UpsertOnAdd, replace: schema.UpsertOnReplace}
 
-// upsert creates the element that a filter would have matched, or says that
-// there is no target (RFC 7644 §3.5.2.3).
+// upsert creates an element that matches the step's filter. If that is not possible or not allowed, it returns a
+// noTarget error (RFC 7644 §3.5.2.3).
 func (e *editor) upsert(v *valueList, s step) error {
 	element := schema.Object{}
 	if s.path.Filter != nil {
@@ -197,8 +195,8 @@ func (e *editor) upsert(v *valueList, s step) error {
 	return nil
 }
 
-// elementFromFilter is the element that the equalities of a filter describe; ok is false for
-// a filter that says anything else.
+// elementFromFilter builds the element that the equality comparisons of a filter describe. ok is false if the filter
+// contains anything other than "eq" comparisons joined by "and".
 func elementFromFilter(n filter.Node) (o schema.Object, ok bool) {
 	switch n := n.(type) {
 	case filter.And:
@@ -212,16 +210,15 @@ func elementFromFilter(n filter.Node) (o schema.Object, ok bool) {
 		}
 		return o, true
 	case filter.Compare:
-		if n.Op == filter.Eq && n.Value != nil && n.Value != "" { // an empty text is no value
+		if n.Op == filter.Eq && n.Value != nil && n.Value != "" { // an empty string counts as no value
 			return schema.Object{n.Ref.Attr.Name: n.Value}, true
 		}
 	}
 	return nil, false
 }
 
-// enforceSinglePrimary lets a primary value that the step made or changed win over the
-// others (RFC 7644 §3.5.2). The loser says primary false, so that the client
-// sees what happened.
+// enforceSinglePrimary makes a primary element that the step created or modified the only primary one (RFC 7644
+// §3.5.2). The previous primary element gets an explicit "primary": false, so that the client can see the change.
 func enforceSinglePrimary(v *valueList, path filter.Path) error {
 	winner := -1
 	for _, i := range v.changed {

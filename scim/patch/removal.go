@@ -6,12 +6,12 @@ import (
 	"domicile/scim/schema"
 )
 
-// newElementMatcher tells which elements agree with one of the given ones in everything that
-// one says to identify it. The given ones are looked up by what they say, so that
-// long lists cost no more than their length.
+// newElementMatcher returns a function that reports whether an element matches any element of value in all of the
+// latter's identifying sub-attributes. The elements of value are indexed in a map, so that matching two long lists
+// takes linear time.
 func newElementMatcher(a *schema.Attribute, value any) func(element any) bool {
 	given, _ := value.([]any)
-	nameSets := map[string][]string{} // by the key of names
+	nameSets := map[string][]string{} // distinct sets of identifying names, keyed by the joined names
 	keys := map[string]bool{}
 	for _, g := range given {
 		names := identifyingNames(a, g)
@@ -28,9 +28,9 @@ func newElementMatcher(a *schema.Attribute, value any) func(element any) bool {
 	}
 }
 
-// identifyingNames are the sub-attributes that say which value is meant, in order. What
-// only describes it may have changed since the client learned it, and counts where
-// nothing else is said.
+// identifyingNames returns the names of the sub-attributes of given that identify an element, in schema order. The
+// descriptive sub-attributes primary, display and $ref may have changed since the client read them, so they are used
+// only if given has no others.
 func identifyingNames(a *schema.Attribute, given any) []string {
 	o, _ := given.(schema.Object)
 	var names, descriptive []string
@@ -49,14 +49,14 @@ func identifyingNames(a *schema.Attribute, given any) []string {
 	return names
 }
 
-// matchesValue reports whether a removal that names a value means the one that is there.
+// matchesValue reports whether the value given in a remove operation matches the current value.
 func matchesValue(a *schema.Attribute, given, current any) bool {
 	names := identifyingNames(a, given)
 	return current != nil && identityKey(a, names, given) == identityKey(a, names, current)
 }
 
-// identityKey is equal for elements that agree in some sub-attributes, under the
-// letter case rule of each.
+// identityKey returns a key that is equal for elements whose named sub-attributes are equal. Each sub-attribute is
+// compared according to its caseExact setting.
 func identityKey(a *schema.Attribute, names []string, element any) string {
 	o, isObject := element.(schema.Object)
 	if !isObject {
@@ -66,7 +66,7 @@ func identityKey(a *schema.Attribute, names []string, element any) string {
 	for _, name := range names {
 		v := o[name]
 		if name == "primary" {
-			v = schema.IsPrimary(o) // who does not say is not
+			v = schema.IsPrimary(o) // a missing "primary" means false
 		}
 		key += "\x00" + schema.ValueKey(a.Sub(name), v)
 	}

@@ -8,17 +8,17 @@ import (
 	"domicile/scim/schema"
 )
 
-// MaxText is how long the text of a Document can be, in bytes.
+// MaxText is the maximum length in bytes of the result of Document.Text.
 const MaxText = 2 << 10
 
 const (
-	maxTextValue   = 200          // bytes of a value, where the whole text would be too long
-	maxTextMembers = MaxText / 10 // more than can be shown of the ids of a step
+	maxTextValue   = 200          // maximum bytes per value, if the full text would be too long
+	maxTextMembers = MaxText / 10 // maximum member IDs per step; more would not fit in MaxText
 )
 
-// Text returns the operations as they were understood, in canonical form: a JSON list that means the same as what the client
-// sent. Where that would be too long, long values are cut and the last operations left out; then it is no JSON any more and
-// has marks (…) where something is missing. Secrets are never part of it.
+// Text returns the operations in canonical form, as a JSON list that is equivalent to what the client sent. If the list
+// would exceed MaxText, long values are truncated and the last operations are omitted. The omissions are then marked
+// with "…", and the result is no longer valid JSON. The result never contains secrets.
 func (doc *Document) Text() string {
 	out := doc.format(MaxText)
 	if len(out) > MaxText {
@@ -27,7 +27,8 @@ func (doc *Document) Text() string {
 	return string(truncate(out, MaxText))
 }
 
-// format writes until it is too long.
+// format encodes the steps as a JSON list, truncating each path and value to valueLimit bytes. It stops once the output
+// exceeds MaxText.
 func (doc *Document) format(valueLimit int) []byte {
 	out := []byte{'['}
 	for i := range doc.steps {
@@ -42,7 +43,7 @@ func (doc *Document) format(valueLimit int) []byte {
 	return append(out, ']')
 }
 
-// truncate cuts a text at the end of a character, and marks that.
+// truncate shortens text to at most limit bytes. It cuts at a character boundary and marks the cut with an ellipsis.
 func truncate(text []byte, limit int) []byte {
 	const mark = "…"
 	if len(text) <= limit {
@@ -55,7 +56,7 @@ func truncate(text []byte, limit int) []byte {
 	return append(text[:end:end], mark...)
 }
 
-// appendJSON writes a step as an operation.
+// appendJSON appends the step to out as a PATCH operation.
 func (s *step) appendJSON(out []byte, rt *schema.ResourceType, limit int) []byte {
 	path, value := s.path, s.value
 	switch {
@@ -80,7 +81,7 @@ func (s *step) appendJSON(out []byte, rt *schema.ResourceType, limit int) []byte
 	out = append(out, truncate(schema.AppendString(nil, path.String()), limit)...)
 	if value != nil || s.verb != remove {
 		text, err := json.Marshal(value)
-		if err != nil { // it came from JSON
+		if err != nil { // cannot happen: the value was decoded from JSON
 			text = []byte("null")
 		}
 		out = append(out, `,"value":`...)
@@ -89,8 +90,8 @@ func (s *step) appendJSON(out []byte, rt *schema.ResourceType, limit int) []byte
 	return append(out, '}')
 }
 
-// membersOperation returns path and value of a step on members: a removal names the ids in its path, as RFC 7644 §3.5.2.2
-// has it.
+// membersOperation returns the path and value that represent a step on members. A remove operation lists the IDs in a
+// filter in its path, as in RFC 7644 §3.5.2.2.
 func (s *step) membersOperation() (filter.Path, any) {
 	path, members := s.path, s.members[:min(len(s.members), maxTextMembers)]
 	if s.verb != remove {
@@ -107,7 +108,7 @@ func (s *step) membersOperation() (filter.Path, any) {
 	return path, nil
 }
 
-// filterByIDs is the filter that finds members by id.
+// filterByIDs returns a filter that matches the given members by ID.
 func filterByIDs(a *schema.Attribute, members []schema.Member) filter.Node {
 	var ids filter.Or
 	for _, m := range members {

@@ -10,13 +10,14 @@ import (
 	"domicile/scim/schema"
 )
 
-// The text of a document is canonical, and is a document that does the same.
+// Text returns the operations in canonical form, and applying them has the same effect as applying the original
+// document.
 func TestDocument_Text(t *testing.T) {
 	enterprise := "urn:ietf:params:scim:schemas:extension:enterprise:2.0:User"
 	for _, c := range []struct {
 		rt         *schema.ResourceType
 		operations string
-		want       string // "" where only the meaning counts
+		want       string // empty if only the effect is checked
 	}{
 		{schema.User(), `{"op":"Replace","path":"Active","value":"False"}`, `[{"op":"replace","path":"active","value":false}]`},
 		{schema.User(), `{"op":"add","value":{"title":"T","name.givenName":"G","password":"secret"}}`,
@@ -66,7 +67,7 @@ func TestDocument_Text(t *testing.T) {
 			continue
 		}
 		first.Quirks, second.Quirks = nil, nil
-		for i := range first.Members.Add { // what the client believed of a member does not count
+		for i := range first.Members.Add { // compare members by ID only
 			first.Members.Add[i] = schema.Member{ID: first.Members.Add[i].ID}
 		}
 		if !reflect.DeepEqual(first, second) {
@@ -75,7 +76,7 @@ func TestDocument_Text(t *testing.T) {
 	}
 }
 
-// A long text is cut, says so, and is JSON no more.
+// For a long document, Text returns a truncated result that contains an ellipsis and is no longer valid JSON.
 func TestDocument_Text_truncatesLongOutput(t *testing.T) {
 	var members []string
 	for i := range 20_000 {

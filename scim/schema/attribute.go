@@ -23,11 +23,10 @@ var typeNames = [...]string{"string", "boolean", "decimal", "integer", "dateTime
 // String returns the name used in schema documents.
 func (t Type) String() string { return typeNames[t] }
 
-// Mutable says who may change an attribute (RFC 7643 §7). The zero value is
-// readWrite.
+// Mutable is the mutability of an attribute (RFC 7643 §7). The zero value is readWrite.
 type Mutable uint8
 
-// The mutabilities of RFC 7643 §7.
+// The mutability values of RFC 7643 §7.
 const (
 	ReadWrite Mutable = iota
 	ReadOnly
@@ -40,11 +39,10 @@ var mutableNames = [...]string{"readWrite", "readOnly", "immutable", "writeOnly"
 // String returns the name used in schema documents.
 func (m Mutable) String() string { return mutableNames[m] }
 
-// Returned says when an attribute is part of an answer (RFC 7643 §7). The zero
-// value is default.
+// Returned specifies when an attribute is included in a response (RFC 7643 §7). The zero value is "default".
 type Returned uint8
 
-// The return rules of RFC 7643 §7.
+// The "returned" values of RFC 7643 §7.
 const (
 	ReturnedDefault Returned = iota
 	ReturnedAlways
@@ -57,11 +55,10 @@ var returnedNames = [...]string{"default", "always", "never", "request"}
 // String returns the name used in schema documents.
 func (r Returned) String() string { return returnedNames[r] }
 
-// Unique says where an attribute's value must be unique (RFC 7643 §7). The zero
-// value is none.
+// Unique is the scope in which an attribute's value must be unique (RFC 7643 §7). The zero value is "none".
 type Unique uint8
 
-// The uniqueness rules of RFC 7643 §7.
+// The uniqueness values of RFC 7643 §7.
 const (
 	UniqueNone Unique = iota
 	UniqueServer
@@ -73,9 +70,9 @@ var uniqueNames = [...]string{"none", "server", "global"}
 // String returns the name used in schema documents.
 func (u Unique) String() string { return uniqueNames[u] }
 
-// Attribute describes one attribute or sub-attribute (RFC 7643 §7). Its zero
-// fields mean an optional, single-valued, case-insensitive, readWrite string.
-// Attributes are read-only once they are part of a ResourceType.
+// Attribute describes an attribute or sub-attribute (RFC 7643 §7). The zero values of its fields describe an optional,
+// single-valued, case-insensitive, readWrite string. An Attribute must not be modified once it is part of a
+// ResourceType.
 type Attribute struct {
 	Name            string
 	Type            Type
@@ -90,23 +87,21 @@ type Attribute struct {
 	Description     string
 	SubAttributes   []Attribute
 
-	// Aliases are other spellings that are read, never written.
+	// Aliases are alternative names that are accepted in requests but never used in responses.
 	Aliases []string
-	// Linked marks a list of links to other resources that is kept as
-	// relations, never inside the stored document: members and groups.
+	// Linked marks a list of references to other resources ("members" and "groups"). Such lists are stored as
+	// relations, not in the resource's document.
 	Linked bool
 
-	// AlwaysSet marks an attribute that has a value even when no client gave one: it
-	// can be changed, not taken away.
+	// AlwaysSet marks an attribute that has a value even if no client has set one. It can be changed but not removed.
 	AlwaysSet bool
 
-	// compareAll says that elements are the same value only if they agree in
-	// everything, because there is more to them than RFC 7643 §2.4 knows.
+	// compareAll is true if the attribute has sub-attributes other than the default ones of RFC 7643 §2.4. Two elements
+	// are then duplicates only if all their sub-attributes are equal.
 	compareAll bool
 }
 
-// HasName reports whether name spells this attribute; letter case does not count
-// (RFC 7643 §2.1).
+// HasName reports whether name is the attribute's name or one of its aliases, ignoring case (RFC 7643 §2.1).
 func (a *Attribute) HasName(name string) bool {
 	if strings.EqualFold(a.Name, name) {
 		return true
@@ -119,18 +114,19 @@ func (a *Attribute) HasName(name string) bool {
 	return false
 }
 
-// Sub finds a sub-attribute by name, or nil.
+// Sub returns the sub-attribute with the given name, or nil if there is none.
 func (a *Attribute) Sub(name string) *Attribute {
 	return findAttribute(a.SubAttributes, name)
 }
 
-// Stored reports whether the attribute is part of the stored document. Not stored
-// are what the server makes (readOnly), secrets (writeOnly) and links.
+// Stored reports whether the attribute is part of the stored document. Attributes that the server generates (readOnly),
+// secrets (writeOnly) and links to other resources are not.
 func (a *Attribute) Stored() bool {
 	return !a.Linked && a.Mutability != ReadOnly && a.Mutability != WriteOnly
 }
 
-// findExact finds an attribute by the spelling of its schema, which nearly all clients use.
+// findExact returns the attribute with exactly the given name, or nil. It is a fast path, since nearly all clients
+// spell names as the schema does.
 func findExact(list []Attribute, name string) *Attribute {
 	for i := range list {
 		if list[i].Name == name {

@@ -2,15 +2,15 @@ package schema
 
 import "cmp"
 
-// Most of what clients send is in canonical form already. A Reader takes such values as they are,
-// without a copy, and without the paths that only its refusals need.
+// This file implements a fast path. Most values that clients send are already in canonical form, so a Reader can use
+// them without copying them and without building the paths that are needed only for errors.
 
-// canUseAsIs reports whether a value needs no reading. The values of a PATCH are always copied, because
-// they are changed afterwards.
+// canUseAsIs reports whether v can be used without conversion. The values of a PATCH are always copied, because they
+// are modified later.
 func (r *Reader) canUseAsIs(a *Attribute, v any) bool { return !r.Partial && a.isCanonical(v) }
 
-// isCanonical reports whether a Reader would return the same value, or the same element of a
-// list, and tolerate nothing on the way.
+// isCanonical reports whether a Reader would return v unchanged, without using any quirk. For a multi-valued attribute,
+// v is one element.
 func (a *Attribute) isCanonical(v any) bool {
 	switch v := v.(type) {
 	case string:
@@ -32,8 +32,8 @@ func (a *Attribute) isCanonical(v any) bool {
 	return false
 }
 
-// putCanonical sets a single-valued attribute, if its name and value need no reading and no other
-// spelling has set it before.
+// putCanonical sets a single-valued attribute and returns true if its name and value are already canonical and it has
+// not been set under another spelling.
 func (p *parser) putCanonical(o Object, in *Schema, key string, v any) bool {
 	in = cmp.Or(in, p.rt.Core)
 	a := findExact(in.Attributes, key)

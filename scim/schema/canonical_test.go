@@ -2,7 +2,8 @@ package schema
 
 import "testing"
 
-// What a Reader takes as it is, it would have read to the same value, with nothing to tolerate.
+// FuzzIsCanonical checks that the fast path accepts only values that a Reader would return unchanged, without using any
+// quirk.
 func FuzzIsCanonical(f *testing.F) {
 	for _, seed := range []string{
 		`"Ada"`, `""`, `true`, `"true"`, `7`, `null`, `{}`, `["a"]`, `{"givenName":"Ada"}`, `{"GivenName":"Ada"}`, `{"givenName":""}`,

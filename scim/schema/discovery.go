@@ -12,13 +12,13 @@ const (
 	ResourceTypeURN = "urn:ietf:params:scim:schemas:core:2.0:ResourceType"
 )
 
-// DocumentMeta is the meta of a discovery document.
+// DocumentMeta is the "meta" attribute of a discovery document.
 type DocumentMeta struct {
 	ResourceType string `json:"resourceType"`
 	Location     string `json:"location"`
 }
 
-// SchemaDoc is one entry of /Schemas (RFC 7643 §7), for JSON encoding.
+// SchemaDoc is the JSON representation of a schema at the /Schemas endpoint (RFC 7643 §7).
 type SchemaDoc struct {
 	Schemas     []string       `json:"schemas"`
 	ID          string         `json:"id"`
@@ -44,8 +44,7 @@ type AttributeDoc struct {
 	SubAttributes   []AttributeDoc `json:"subAttributes,omitempty"`
 }
 
-// ResourceTypeDoc is one entry of /ResourceTypes (RFC 7643 §6), for JSON
-// encoding.
+// ResourceTypeDoc is the JSON representation of a resource type at the /ResourceTypes endpoint (RFC 7643 §6).
 type ResourceTypeDoc struct {
 	Schemas          []string       `json:"schemas"`
 	ID               string         `json:"id"`
@@ -57,14 +56,13 @@ type ResourceTypeDoc struct {
 	Meta             DocumentMeta   `json:"meta"`
 }
 
-// ExtensionDoc names one extension of a resource type.
+// ExtensionDoc identifies a schema extension of a resource type.
 type ExtensionDoc struct {
 	Schema   string `json:"schema"`
 	Required bool   `json:"required"`
 }
 
-// SchemaDocument describes a schema; base is the SCIM base URL without a
-// trailing slash.
+// SchemaDocument returns the discovery document for a schema. base is the SCIM base URL without a trailing slash.
 func SchemaDocument(s *Schema, base string) SchemaDoc {
 	return SchemaDoc{
 		Schemas:     []string{SchemaURN},
@@ -76,8 +74,8 @@ func SchemaDocument(s *Schema, base string) SchemaDoc {
 	}
 }
 
-// nameFromURN finds the name of a schema that has none in its URN, such as Badge in
-// urn:example:scim:schemas:Badge:1.0:User: clients call its type so.
+// nameFromURN derives a name for an unnamed schema from its URN, such as "Badge" from
+// urn:example:scim:schemas:Badge:1.0:User. Clients use the name for the type that represents the schema.
 func nameFromURN(urn string) string {
 	parts := strings.Split(urn, ":")
 	for _, part := range slices.Backward(parts) {
@@ -88,8 +86,8 @@ func nameFromURN(urn string) string {
 	return urn
 }
 
-// ResourceTypeDocument describes a resource type; base is the SCIM base URL
-// without a trailing slash.
+// ResourceTypeDocument returns the discovery document for a resource type. base is the SCIM base URL without a trailing
+// slash.
 func ResourceTypeDocument(rt *ResourceType, base string) ResourceTypeDoc {
 	doc := ResourceTypeDoc{
 		Schemas:          []string{ResourceTypeURN},

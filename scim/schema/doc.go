@@ -1,15 +1,14 @@
-// Package schema is the one table that drives the SCIM engine: it says what
-// attributes a User and a Group have (RFC 7643 §4) and reads, writes, projects
-// and describes resources by it. It never performs I/O, reads a clock or draws
-// randomness, and never keeps a password.
+// Package schema defines the attributes of the SCIM User and Group resources (RFC 7643 §4), and uses these definitions
+// to parse, encode, project and describe resources. It never performs I/O, reads a clock or uses randomness, and it
+// never keeps a password.
 //
-// A resource is an [Object]: canonical names, JSON values. [Parse] makes one
-// from what an identity provider sent, [Encode] turns it into the bytes that
-// are stored, [Decode] brings them back, [Marshal] writes the answer.
-// What can be tolerated on the way in is one table of [Quirk] rows; a
-// [Dialect] is what a connection is granted of it, and what was used is reported
-// as a list of [QuirkUse].
+// A resource is an [Object], which maps canonical attribute names to JSON values. [Parse] creates one from the request
+// of an identity provider, [Encode] and [Decode] convert it to and from its stored form, and [Marshal] encodes it for a
+// response.
 //
-// An organization's own schemas come in by [ParseExtension] and become part of a
-// [ResourceType] by its method With. Everything else follows from the type.
+// Each deviation from the RFCs that can be tolerated in a request is a [Quirk]. A [Dialect] is the set of quirks that a
+// connection may use, and each use is reported as a [QuirkUse].
+//
+// An organization's custom schemas are parsed by [ParseExtension] and added to a [ResourceType] by [ResourceType.With].
+// All other behavior is derived from the resource type.
 package schema

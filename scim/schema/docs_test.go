@@ -9,7 +9,7 @@ import (
 	"domicile/scim/schema"
 )
 
-// The reference has the table of quirks as it is, to the letter.
+// The table of quirks in the documentation must match QuirkTable exactly.
 func TestDocs_quirks(t *testing.T) {
 	want := "| quirk | what is sent, and what happens with it | who needs it | documented in | conversations | profiles |\n" +
 		"|---|---|---|---|---|---|\n"
@@ -26,7 +26,7 @@ func TestDocs_quirks(t *testing.T) {
 	}
 }
 
-// profilesWith names the profiles that have a quirk.
+// profilesWith returns the names of the profiles that allow a quirk.
 func profilesWith(t schema.Quirk) string {
 	var names []string
 	for _, profile := range []struct {

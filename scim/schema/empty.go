@@ -2,8 +2,7 @@ package schema
 
 import "slices"
 
-// IsUnassigned tells which JSON values mean "no value" (RFC 7643 §2.5): null, "",
-// [] and {}.
+// IsUnassigned reports whether v is one of the JSON values that mean "no value" (RFC 7643 §2.5): null, "", [] or {}.
 func IsUnassigned(v any) bool {
 	switch v := v.(type) {
 	case nil:
@@ -18,13 +17,13 @@ func IsUnassigned(v any) bool {
 	return false
 }
 
-// labels are the sub-attributes that only describe an element of a list
+// labels lists the sub-attributes that describe an element of a multi-valued attribute but are not part of its value
 // (RFC 7643 §2.4).
 var labels = []string{"type", "primary", "display"}
 
-// IsEmpty reports whether a value of the attribute, or an element of its list, is
-// none: nothing, or an object that holds nothing. Labels alone are nothing,
-// because they would describe what is not there.
+// IsEmpty reports whether v, a value or list element of the attribute, is unassigned or is an object whose
+// sub-attributes are all unassigned. An element that has only labels is also empty, because there is no value for the
+// labels to describe.
 func (a *Attribute) IsEmpty(v any) bool {
 	o, isObject := v.(Object)
 	if !isObject {
@@ -39,8 +38,8 @@ func (a *Attribute) IsEmpty(v any) bool {
 	return true
 }
 
-// canHaveLabels reports whether the elements of a list have something besides labels
-// to put them on.
+// canHaveLabels reports whether the attribute is multi-valued and has a sub-attribute that is not a label, which the
+// labels can then describe.
 func (a *Attribute) canHaveLabels() bool {
 	return a.MultiValued && slices.ContainsFunc(a.SubAttributes, func(sub Attribute) bool { return !slices.Contains(labels, sub.Name) })
 }

@@ -5,31 +5,28 @@ import (
 	"strconv"
 )
 
-// Encode returns the bytes that are stored: canonical JSON with the attributes in
-// the order of the schema and schemas computed from what is present. Left out is
-// what lives elsewhere or nowhere: id, meta, groups, members, password. Equal
-// resources give equal bytes.
+// Encode returns the stored form of a resource: canonical JSON with the attributes in schema order, and with "schemas"
+// computed from the attributes that are present. It omits id, meta, groups and members, which are stored elsewhere, and
+// password, which is never stored. Equal resources have equal encodings.
 //
 //	{"schemas":["urn:…:User"],"externalId":"e","userName":"u","emails":[{"value":"x"}]}
 //
-// The answer to a client is made by putting "id" and "meta" after the opening
-// brace, without decoding.
+// A response can be built from this form without decoding it, by inserting "id" and "meta" after the opening brace.
 func Encode(rt *ResourceType, o Object) []byte {
 	w := writer{storedOnly: true}
 	return w.writeResource(rt, o)
 }
 
-// Marshal returns the whole resource as an answer, in the order of the schema:
-// everything the Object holds and the resource type knows, except attributes
-// that are never returned. It writes schemas as the Object has them, or computes
-// them.
+// Marshal encodes a resource for a response, with the attributes in schema order. It includes every attribute of o that
+// the resource type defines, except those that are never returned. The "schemas" attribute is taken from o, or computed
+// if o has none.
 func Marshal(rt *ResourceType, o Object) []byte {
 	var w writer
 	return w.writeResource(rt, o)
 }
 
-// Decode brings stored bytes back. It trusts their form, and leaves out
-// extensions that the resource type no longer has.
+// Decode decodes a resource that Encode produced. It does not validate the attributes, and it drops extensions that the
+// resource type no longer has.
 func Decode(rt *ResourceType, stored []byte) (Object, error) {
 	v, err := DecodeJSON(stored)
 	if err != nil {
@@ -54,7 +51,7 @@ type writer struct {
 }
 
 func (w *writer) writeResource(rt *ResourceType, o Object) []byte {
-	w.out = make([]byte, 0, 1280) // room for most people
+	w.out = make([]byte, 0, 1280) // large enough for most users
 	urns, ok := o["schemas"].([]any)
 	if !ok || w.storedOnly {
 		urns = SchemasInUse(rt, o)
@@ -88,8 +85,8 @@ func (w *writer) writeExtension(s *Schema, o Object) {
 	w.writeObject(s.Attributes, ext)
 }
 
-// writeAttribute writes one attribute of an object that already has its brace, if the
-// object has it.
+// writeAttribute writes the attribute a, if o has it. The opening brace of the enclosing object must already have been
+// written.
 func (w *writer) writeAttribute(a *Attribute, o Object) {
 	v, ok := o[a.Name]
 	if !ok || v == nil || a.Returned == ReturnedNever || w.storedOnly && !a.Stored() {
@@ -143,7 +140,7 @@ func (w *writer) writeValue(a *Attribute, v any) {
 	}
 }
 
-// AppendString appends a JSON string. Only what JSON demands is escaped.
+// AppendString appends s to out as a JSON string. It escapes only the characters that JSON requires to be escaped.
 func AppendString(out []byte, s string) []byte {
 	const hex = "0123456789abcdef"
 	out = append(out, '"')

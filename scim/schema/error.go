@@ -6,7 +6,7 @@ import (
 	"unicode/utf8"
 )
 
-// The scimType words of RFC 7644 §3.12 Table 9 and RFC 9865 §2.1.
+// The scimType values of RFC 7644 §3.12 Table 9 and RFC 9865 §2.1.
 const (
 	InvalidFilter = "invalidFilter"
 	TooMany       = "tooMany"
@@ -23,31 +23,30 @@ const (
 	InvalidCount  = "invalidCount"
 )
 
-// Error says what a client must change for its request to be accepted. It is a
-// 400 answer unless the service knows better (uniqueness is 409).
+// Error describes why a client's request is invalid. It results in a 400 response, unless the service chooses a more
+// specific status, such as 409 for uniqueness.
 type Error struct {
-	// ScimType is one of the words above.
+	// ScimType is one of the constants above.
 	ScimType string
-	// Detail is written for an identity provider's administrator who sees
-	// nothing else: it names the attribute, the value (never a secret) and the
-	// rule.
+	// Detail names the attribute, the value (never a secret) and the violated rule. It must make sense on its own,
+	// because it is all that the identity provider's administrator sees.
 	Detail string
-	// Path is the attribute concerned in the form of RFC 7644 §3.10, or empty.
+	// Path is the affected attribute in the notation of RFC 7644 §3.10. It may be empty.
 	Path string
 }
 
-// Error returns the detail, with the scimType in front.
+// Error returns the detail, prefixed with the scimType.
 func (e *Error) Error() string { return e.ScimType + ": " + e.Detail }
 
-// NewError builds an Error; format and args make the detail.
+// NewError returns an Error whose detail is formatted from format and args.
 func NewError(scimType, path, format string, args ...any) *Error {
 	return &Error{ScimType: scimType, Path: path, Detail: fmt.Sprintf(format, args...)}
 }
 
-// quoteLimit bounds how much of a client's text an error repeats.
+// quoteLimit is the maximum number of bytes of client input that an error message quotes.
 const quoteLimit = 80
 
-// Quote shows a client's text in an error: quoted, and cut when it is long.
+// Quote quotes client input for use in an error message, truncating it if it is long.
 func Quote(s string) string {
 	return fmt.Sprintf("%q", truncate(s, quoteLimit))
 }

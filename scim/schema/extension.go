@@ -8,27 +8,23 @@ import (
 	"strings"
 )
 
-// The bounds of a schema that an organization defines.
+// Limits for the custom schemas that an organization defines.
 const (
 	MaxExtensionAttributes = 100
 	MaxSubAttributes       = 30
 
-	maxURN  = 255 // bytes, as in the ledger
-	maxName = 100 // bytes of an attribute's name
+	maxURN  = 255 // in bytes; the ledger has the same limit
+	maxName = 100 // length of an attribute name, in bytes
 )
 
-// ParseExtension reads an organization's own schema in the form of RFC 7643 §7.
-// Errors are *Error; their Path is the place in the document, such as
-// attributes[2].type. Members of other names are refused, since a slip of the pen
-// would otherwise decide what a schema means; schemas and meta are left alone,
-// and so is resource, which the owner's API puts beside. The caller bounds the
-// size of the document.
+// ParseExtension parses an organization's custom schema in the format of RFC 7643 §7. Errors are of type *Error, and
+// their Path is the location in the document, such as attributes[2].type. Unknown fields are rejected, because a typo
+// could otherwise silently change the meaning of the schema. The fields "schemas" and "meta" are ignored, as is
+// "resource", which the administration API adds. The caller must limit the size of the document.
 //
-// An IdP that does not know the schema must be able to go on as before, so no
-// attribute can be required or unique. A writeOnly attribute is never returned
-// (and nothing else is never returned): its values are read and dropped. Binary
-// values and references are always compared by exact case (RFC 7643 §2.3.6,
-// §2.3.7).
+// No attribute can be required or unique, because an IdP that does not know the schema must keep working. An attribute
+// has returned=never if and only if it is writeOnly, and the values of such an attribute are accepted and discarded.
+// Binary values and references are always case-sensitive (RFC 7643 §2.3.6, §2.3.7).
 func ParseExtension(document []byte) (*Schema, error) {
 	v, err := DecodeJSON(document)
 	if err != nil {
@@ -56,8 +52,8 @@ func ParseExtension(document []byte) (*Schema, error) {
 	return s, err
 }
 
-// isExtensionURN asks for what the ledger asks for (RFC 8141 §2), and for letters
-// that mean nothing else in a filter, in a list of attributes or in a URL.
+// isExtensionURN reports whether urn has the syntax that the ledger requires (RFC 8141 §2) and contains only characters
+// that have no special meaning in a filter, an attribute list or a URL.
 func isExtensionURN(urn string) bool {
 	if len(urn) > maxURN {
 		return false
@@ -71,8 +67,7 @@ func isExtensionURN(urn string) bool {
 	return len(parts) == 3 && strings.EqualFold(parts[0], "urn") && len(parts[1]) > 1 && parts[2] != "" && !strings.HasSuffix(urn, ":")
 }
 
-// isStandardURN reports whether the RFCs gave a meaning to the URN, or to names below
-// it.
+// isStandardURN reports whether urn is one of the URNs that the SCIM RFCs define, or lies below one of them.
 func isStandardURN(urn string) bool {
 	urn = strings.ToLower(urn) + ":"
 	return slices.ContainsFunc([]string{
@@ -84,8 +79,8 @@ func isAlphanumeric(c byte) bool {
 	return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9'
 }
 
-// isAttributeName is ATTRNAME of RFC 7643 §2.1, and $ref, which the RFC itself
-// uses.
+// isAttributeName reports whether name matches the ATTRNAME rule of RFC 7643 §2.1 or is "$ref", which the RFC itself
+// uses. The name must not be longer than maxName.
 func isAttributeName(name string) bool {
 	if name == "$ref" {
 		return true
@@ -157,18 +152,18 @@ func parseExtensionAttribute(location string, v any, sub bool) (Attribute, error
 	return a, nil
 }
 
-// isDefaultSub reports whether RFC 7643 §2.4 gives a meaning to a sub-attribute of
-// a multi-valued attribute.
+// isDefaultSub reports whether name is one of the default sub-attributes of a multi-valued attribute (RFC 7643 §2.4).
 func isDefaultSub(name string) bool {
 	return slices.ContainsFunc([]string{"value", "display", "type", "primary", "$ref"},
 		func(known string) bool { return strings.EqualFold(known, name) })
 }
 
-// defaultReferenceTypes is what a reference leads to whose schema does not say it. RFC 7643 §7
-// wants it said, and clients make types of it.
+// defaultReferenceTypes is used for a reference attribute whose schema does not specify referenceTypes. RFC 7643 §7
+// requires the field, and clients generate types from it.
 var defaultReferenceTypes = []string{"external"}
 
-// checkExtensionAttribute is the table of what an attribute may not be.
+// checkExtensionAttribute validates an attribute of a custom schema. subs is its number of sub-attributes, and sub
+// reports whether it is itself a sub-attribute.
 func checkExtensionAttribute(location string, a *Attribute, subs int, sub bool) error {
 	isComplex := a.Type == TypeComplex
 	rules := []struct {
@@ -197,13 +192,13 @@ func checkExtensionAttribute(location string, a *Attribute, subs int, sub bool) 
 	return nil
 }
 
-// CanonicalSchema returns the bytes of a schema that are kept: equal schemas give
-// equal bytes, defaults are left out, and ParseExtension reads them back.
+// CanonicalSchema returns the stored form of a schema, which ParseExtension can parse. Default values are omitted, and
+// equal schemas have equal encodings.
 func CanonicalSchema(s *Schema) []byte {
 	var out bytes.Buffer
 	encoder := json.NewEncoder(&out)
 	encoder.SetEscapeHTML(false)
-	_ = encoder.Encode(struct { // which cannot fail: it holds text and booleans only
+	_ = encoder.Encode(struct { // cannot fail: the struct contains only strings and booleans
 		Schemas     []string           `json:"schemas"`
 		ID          string             `json:"id"`
 		Name        string             `json:"name,omitempty"`
@@ -213,7 +208,7 @@ func CanonicalSchema(s *Schema) []byte {
 	return bytes.TrimSuffix(out.Bytes(), []byte("\n"))
 }
 
-// compactAttribute is an AttributeDoc without what is the default.
+// compactAttribute is like AttributeDoc, but omits default values.
 type compactAttribute struct {
 	Name            string             `json:"name"`
 	Type            string             `json:"type"`
@@ -249,10 +244,9 @@ func compactAttributes(list []Attribute) []compactAttribute {
 	return out
 }
 
-// CheckCompatible reports whether every value that is stored under old stays what it is
-// under next: attributes may be added; descriptions, canonical values, reference
-// types and the moment of return may change; nothing may go or become something
-// else. The error is an *Error that names the attribute.
+// CheckCompatible returns an error unless every value stored under the schema old keeps its meaning under next.
+// Attributes may be added, and descriptions, canonical values, reference types and "returned" may change. Nothing else
+// may be changed or removed. The error is an *Error that names the attribute.
 func CheckCompatible(old, next *Schema) error {
 	if old.ID != next.ID {
 		return NewError(Mutability, "id", "id is %s and cannot become %s, not even in letter case", old.ID, next.ID)
@@ -288,9 +282,8 @@ func checkCompatibleAttributes(prefix string, old, next []Attribute) error {
 	return nil
 }
 
-// CheckConflict refuses a schema that cannot stand beside another one of the same
-// resource type: they have one URN, or the name of an attribute, written with its
-// URN, is the URN of the other. The error is an *Error.
+// CheckConflict returns an *Error if two schemas cannot extend the same resource type. That is the case if they have
+// the same URN, or if the fully qualified name of an attribute of one is the URN of the other.
 func CheckConflict(s, other *Schema) error {
 	if strings.EqualFold(s.ID, other.ID) {
 		return NewError(Uniqueness, "id", "there is a schema %s already", other.ID)
@@ -306,18 +299,18 @@ func CheckConflict(s, other *Schema) error {
 	return nil
 }
 
-// errorAt is an error at a place of a schema document.
+// errorAt returns an invalidValue error for a location in a schema document.
 func errorAt(location, format string, args ...any) error {
 	e := NewError(InvalidValue, location, format, args...)
 	e.Detail = location + ": " + e.Detail
 	return e
 }
 
-// fieldReader reads the members of one object of a schema document. Its first error
-// stays, and what is read after it means nothing.
+// fieldReader reads the fields of one object in a schema document. It keeps the first error in err; values read after
+// an error must not be used.
 type fieldReader struct {
 	location string
-	o        Object // by the names that were expected
+	o        Object // keyed by the canonical field names
 	err      error
 }
 
@@ -374,7 +367,7 @@ func (f *fieldReader) getBool(name string) bool {
 	return flag
 }
 
-// getEnum returns the index of one of some words; the first one is the default.
+// getEnum returns the index of the field's value in allowed, ignoring case. A missing field defaults to index 0.
 func (f *fieldReader) getEnum(name string, allowed []string) int {
 	if f.o[name] == nil {
 		return 0

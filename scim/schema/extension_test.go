@@ -12,7 +12,7 @@ import (
 	"domicile/scim/schema"
 )
 
-// badge is a schema with one of everything that an organization can define.
+// badge is a custom schema with every kind of attribute that an organization can define.
 const badge = `{
  "schemas": ["urn:ietf:params:scim:schemas:core:2.0:Schema"],
  "id": "urn:example:scim:Badge", "name": "Badge", "description": "What opens <doors> & gates",
@@ -200,7 +200,8 @@ func TestCheckConflict(t *testing.T) {
 	}
 }
 
-// The URN of one is a prefix of the other's, and both have attributes of one name.
+// withOverlappingSchemas returns rt with three extensions whose URNs are prefixes of one another and whose attributes
+// have the same names.
 func withOverlappingSchemas(t testing.TB, rt *schema.ResourceType) *schema.ResourceType {
 	t.Helper()
 	var extensions []schema.Extension
@@ -252,7 +253,7 @@ func TestExtension_resource(t *testing.T) {
 	}
 }
 
-// What an organization defines does not take from an IdP what it could say before.
+// Adding a custom schema does not change the meaning of the unqualified names that an IdP could already use.
 func TestExtension_unqualifiedNames(t *testing.T) {
 	custom := mustParseExtension(t, `{"id":"urn:example:own","attributes":[{"name":"department"},{"name":"shoe"},{"name":"title"}]}`)
 	rt := schema.User().With(schema.Extension{Schema: custom})
@@ -328,7 +329,8 @@ func TestImmutable_resource(t *testing.T) {
 	}
 }
 
-// A filter must find what uniqueness refuses, or an IdP is told that a name is taken by nobody.
+// Fold must agree with the ledger. Otherwise an IdP could be told that a name is taken, but not find the conflicting
+// resource with a filter.
 func TestFold_matchesLedger(t *testing.T) {
 	texts := []string{"", "abc", "Rosa@Example.COM", "Straße", "STRASSE", "é", "e\u0301", "ΑΣΣ", "ﬁx", "Ａｎｎ", "x²", "Ꭰꭰ", "İ", "ǆ", "K", "ſ", "BC", "c", "Com", "om@"}
 	for _, text := range texts {
@@ -345,7 +347,8 @@ func TestFold_matchesLedger(t *testing.T) {
 	}
 }
 
-// FuzzParseExtension: what is accepted has one canonical form, which says all, and widens itself.
+// FuzzParseExtension checks that every accepted schema has a stable canonical form that is compatible with the
+// original, that the ledger accepts its URN, and that its attributes can be found.
 func FuzzParseExtension(f *testing.F) {
 	f.Add([]byte(badge))
 	f.Add([]byte(`{"id":"urn:example:x","attributes":[{"name":"$ref","type":"Complex","subAttributes":[{"name":"a","caseExact":null}]}],"resource":1}`))

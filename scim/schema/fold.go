@@ -7,11 +7,9 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-// Fold maps a text to the form in which attributes that are not caseExact are
-// compared: full case folding over normalization form KC. It is the rule by
-// which the ledger finds names and addresses (directory.Fold), so that a filter
-// means the same whether an index answers it or not. It costs nothing for ASCII
-// text without capitals.
+// Fold returns the form of s that is used to compare attributes that are not caseExact: NFKC normalization followed by
+// full case folding. The ledger indexes names and email addresses in the same way (directory.Fold), so a filter gives
+// the same result whether or not it uses an index. Fold does not allocate for ASCII strings without uppercase letters.
 func Fold(s string) string {
 	if plain, lower := classifyASCII(s); plain {
 		if lower {
@@ -19,12 +17,12 @@ func Fold(s string) string {
 		}
 		return lowerASCII(s)
 	}
-	// cases.Fold swaps the two cases of Cherokee; the lower-casing makes them one.
+	// cases.Fold swaps uppercase and lowercase Cherokee letters; ToLower maps both to the same form.
 	return strings.ToLower(cases.Fold().String(norm.NFKC.String(s)))
 }
 
-// Contains reports whether a text has a folded part once it is folded itself,
-// which ASCII text need not be.
+// Contains reports whether Fold(text) contains folded, which must already be folded. It does not allocate if text is
+// ASCII.
 func Contains(text, folded string) bool {
 	if plain, lower := classifyASCII(text); !plain || lower || folded == "" {
 		return strings.Contains(Fold(text), folded)
@@ -48,9 +46,9 @@ func lowerByte(c byte) byte {
 	return c
 }
 
-// foldForDuplicates is Fold for telling whether a list holds a value already. It keeps
-// apart what only looks alike, such as x² and x2: to find too much is harmless,
-// but of two values that were taken for one, one is lost.
+// foldForDuplicates is like Fold, but is used to detect duplicates in a list. It distinguishes characters that only
+// look alike, such as x² and x2. An extra match is harmless in a search, but treating two different values as
+// duplicates would lose one of them.
 func foldForDuplicates(s string) string {
 	if plain, _ := classifyASCII(s); plain {
 		return Fold(s)

@@ -10,8 +10,8 @@ import (
 	"domicile/scim/scimtest"
 )
 
-// FuzzDecodeJSON: what is accepted is what encoding/json reads, and its bytes are stable; what is refused is
-// invalidSyntax.
+// FuzzDecodeJSON checks that accepted input decodes to the same value as with encoding/json, and that all other input
+// is rejected with invalidSyntax.
 func FuzzDecodeJSON(f *testing.F) {
 	for _, text := range append(scimtest.FuzzSeeds(scimtest.HostileJSON()),
 		`{"a":[1,-0.5e+3,true,null,"x\u00e9\ud83d\ude00"]}`, `"\`, `[[[]]]`, `{"a":1,"a":2}`, ` 01`, "\ufeff1", `"\u0000"`) {
@@ -38,8 +38,8 @@ func FuzzDecodeJSON(f *testing.F) {
 	})
 }
 
-// FuzzUser and FuzzGroup: a body is refused in the protocol's words, or gives a resource that is valid, whose stored form
-// reads back to the same bytes, and which nothing needs to be tolerated of any more.
+// FuzzUser and FuzzGroup check that a body is either rejected with a SCIM error, or produces a valid resource whose
+// stored form is stable and is accepted by the strict dialect.
 func FuzzUser(f *testing.F) {
 	for _, body := range scimtest.Corpus(f).Users {
 		f.Add([]byte(body))
@@ -62,7 +62,7 @@ func fuzzResource(f *testing.F, rt *ResourceType) {
 		f.Add([]byte(text))
 	}
 	plain := Strict()
-	plain = plain.Without(JSONText) // so that JSON text within JSON text is not read once more
+	plain = plain.Without(JSONText) // do not parse JSON inside string values a second time
 	f.Fuzz(func(t *testing.T, body []byte) {
 		defer scimtest.LimitCPUTime(t, string(body))()
 		for _, d := range []Dialect{Strict(), Interop()} {
@@ -78,7 +78,7 @@ func fuzzResource(f *testing.F, rt *ResourceType) {
 	})
 }
 
-// checkStorable checks what must hold of every resource that was accepted.
+// checkStorable checks the invariants of an accepted resource.
 func checkStorable(t *testing.T, rt *ResourceType, o Object, plain Dialect) {
 	t.Helper()
 	stored := Encode(rt, o)
@@ -104,7 +104,7 @@ func checkStorable(t *testing.T, rt *ResourceType, o Object, plain Dialect) {
 	}
 }
 
-// TestHostile: every hostile body is refused, as what it is.
+// TestHostile checks that every hostile body is rejected with invalidSyntax or invalidValue.
 func TestHostile(t *testing.T) {
 	for _, rt := range []*ResourceType{User(), Group()} {
 		for _, d := range []Dialect{Interop(), Strict()} {
@@ -119,7 +119,7 @@ func TestHostile(t *testing.T) {
 	}
 }
 
-// TestParse_enforcesLimits: what is within the bounds of a body is read, what is beyond is refused, wherever it stands.
+// A body is accepted at each limit and rejected just above it, even if the excess is in an unknown attribute.
 func TestParse_enforcesLimits(t *testing.T) {
 	digits := strings.Repeat("9", MaxText+1)
 	for name, c := range map[string]struct {

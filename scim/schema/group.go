@@ -1,6 +1,6 @@
 package schema
 
-// Group returns the resource type of RFC 7643 §4.2.
+// Group returns the Group resource type of RFC 7643 §4.2.
 func Group() *ResourceType {
 	return &ResourceType{
 		Name:        "Group",
@@ -11,9 +11,9 @@ func Group() *ResourceType {
 	}
 }
 
-// groupSchema publishes displayName as required, as the text of RFC 7643 §4.2
-// has it, although the listing in §8.7.1 does not; and the members' display,
-// which the RFC's listing lacks but every client sends and reads.
+// groupSchema returns the core Group schema. It marks displayName as required, following the text of RFC 7643 §4.2
+// rather than the listing in §8.7.1. It also includes members.display, which is missing from that listing but which
+// every client sends and reads.
 func groupSchema() *Schema {
 	return &Schema{ID: GroupURN, Name: "Group", Description: "Group", Attributes: []Attribute{
 		{Name: "displayName", Required: true, Uniqueness: UniqueServer,

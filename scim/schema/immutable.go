@@ -2,9 +2,9 @@ package schema
 
 import "reflect"
 
-// immutableRefs lists the immutable attributes of a schema, and the immutable
-// sub-attributes of its single-valued attributes. The elements of a list are
-// replaced, never changed, so within them nothing is immutable.
+// immutableRefs returns the immutable attributes of a schema, and the immutable sub-attributes of its single-valued
+// attributes. Sub-attributes of multi-valued attributes are excluded, because list elements are replaced rather than
+// modified.
 func immutableRefs(s *Schema) []Ref {
 	var refs []Ref
 	for i := range s.Attributes {
@@ -22,8 +22,8 @@ func immutableRefs(s *Schema) []Ref {
 	return refs
 }
 
-// CheckImmutable refuses, as mutability, a resource in which an immutable value
-// is not what it was before (RFC 7643 §2.2). A first value may be set.
+// CheckImmutable returns a mutability error if an immutable attribute that has a value in before has a different value
+// in after (RFC 7643 §2.2). Setting the attribute for the first time is allowed.
 func CheckImmutable(rt *ResourceType, before, after Object) error {
 	for _, ref := range rt.immutable {
 		old := ref.value(before)
@@ -34,9 +34,9 @@ func CheckImmutable(rt *ResourceType, before, after Object) error {
 	return nil
 }
 
-// PreserveImmutable puts the immutable values that after leaves out into it: a PUT
-// of a client that does not know them changes nothing about them (RFC 7644
-// §3.5.1). It changes after, schemas included.
+// PreserveImmutable copies the immutable values that are missing in after from before, so that a PUT from a client that
+// does not know these attributes leaves them unchanged (RFC 7644 §3.5.1). It modifies after, including its "schemas"
+// attribute.
 func PreserveImmutable(rt *ResourceType, before, after Object) {
 	for _, ref := range rt.immutable {
 		if old := ref.value(before); old != nil && ref.value(after) == nil {
@@ -48,7 +48,7 @@ func PreserveImmutable(rt *ResourceType, before, after Object) {
 	}
 }
 
-// value returns what an attribute or sub-attribute is in a resource.
+// value returns the value of the referenced attribute or sub-attribute in the resource o.
 func (r Ref) value(o Object) any {
 	if r.URN != "" {
 		o, _ = o[r.URN].(Object)

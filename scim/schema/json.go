@@ -7,17 +7,18 @@ import (
 	"unicode/utf8"
 )
 
-// The bounds of a JSON body, besides its length.
+// Limits for a JSON body, in addition to the limit on its size.
 const (
 	MaxDepth = 32        // levels of nesting
-	MaxNodes = 1_500_000 // values, as many as a group with 250,000 members has: small values cost most memory
+	MaxNodes = 1_500_000 // number of values (small values are the most memory-intensive); enough for 250,000 members
 )
 
-// DecodeJSON reads exactly one JSON text. Objects become map[string]any, lists
-// []any, numbers json.Number, so that no digit is lost. A leading byte order
-// mark is skipped. Refused as invalidSyntax, with the position: anything but
-// UTF-8, a repeated key, more than MaxDepth levels or MaxNodes values, an unpaired
-// surrogate, the character U+0000, text after the end.
+// DecodeJSON decodes exactly one JSON value. Objects become map[string]any, arrays become []any, and numbers become
+// json.Number, so that no precision is lost. A leading byte order mark is skipped.
+//
+// It returns an invalidSyntax error for invalid UTF-8, a duplicate key, more than MaxDepth levels or MaxNodes values,
+// an unpaired surrogate, the character U+0000, or data after the value. Errors within the JSON text include the
+// position.
 func DecodeJSON(body []byte) (any, error) {
 	if !utf8.Valid(body) {
 		return nil, NewError(InvalidSyntax, "", "the body is not valid UTF-8")
@@ -38,8 +39,8 @@ func DecodeJSON(body []byte) (any, error) {
 	return v, nil
 }
 
-// jsonReader is a recursive-descent reader over valid UTF-8. Strings without
-// escapes share the memory of s.
+// jsonReader is a recursive-descent JSON parser for valid UTF-8 input. Decoded strings without escapes share memory
+// with s.
 type jsonReader struct {
 	s     string
 	pos   int
@@ -173,7 +174,7 @@ func (r *jsonReader) readArray(depth int) (any, error) {
 	}
 }
 
-// skipDigits skips a run of digits and reports whether there was one.
+// skipDigits skips consecutive digits and reports whether there was at least one.
 func (r *jsonReader) skipDigits() bool {
 	start := r.pos
 	for c := r.peek(); '0' <= c && c <= '9'; c = r.peek() {
@@ -228,8 +229,8 @@ func (r *jsonReader) readString() (string, error) {
 	return "", r.fail("a string is not closed")
 }
 
-// readEscapedString reads the rest of a string that holds an escape; start is where its
-// text began.
+// readEscapedString reads the rest of a string that contains an escape sequence. start is the offset of the string's
+// first character.
 func (r *jsonReader) readEscapedString(start int) (string, error) {
 	b := []byte(r.s[start:r.pos])
 	for r.pos < len(r.s) {

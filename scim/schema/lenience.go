@@ -2,35 +2,31 @@ package schema
 
 import "strings"
 
-// QuirkUse records one use of a Quirk, so that people can see what their
-// identity provider really sent.
+// QuirkUse records one use of a Quirk, so that administrators can see what their identity provider actually sent.
 type QuirkUse struct {
 	Quirk
-	// Path is where it happened, in the form of RFC 7644 §3.10 or the name the
-	// client sent; cut to a bounded length.
+	// Path is the affected attribute, in the notation of RFC 7644 §3.10 or as the client spelled it. It is truncated if
+	// it is longer than pathLimit.
 	Path string
 }
 
-// IsOmission reports whether something of the request was passed over: what is at
-// Path.
+// IsOmission reports whether the quirk caused the part of the request at Path to be ignored.
 func (c QuirkUse) IsOmission() bool {
 	return c.Quirk == UnknownAttribute || c.Quirk == UnknownMember
 }
 
-// maxQuirkUses bounds how many of one kind are kept of a request: they explain,
-// they are not a log.
+// maxQuirkUses is the maximum number of uses of each quirk that are recorded for one request. The records are examples
+// that explain the request, not a complete log.
 const maxQuirkUses = 32
 
-// pathLimit has room for every attribute that a schema can have, with its URN: who
-// reads of a name that was left out wants to see its end.
+// pathLimit is long enough for the fully qualified name of any attribute. Such names must not be truncated, because the
+// last part of the name shows which attribute was ignored.
 const pathLimit = maxURN + 2*maxName + len(":.")
 
-// Quirks collects what was tolerated in one request. The zero value is
-// ready to use.
+// Quirks collects the quirks that one request used. The zero value is ready to use.
 type Quirks []QuirkUse
 
-// Record adds a quirk unless it is there already or there are too many of its
-// kind.
+// Record records a use of a quirk, unless the same use is already recorded or the quirk has reached maxQuirkUses.
 func (c *Quirks) Record(t Quirk, path string) {
 	entry, count := QuirkUse{Quirk: t, Path: truncate(path, pathLimit)}, 0
 	for _, existing := range *c {
@@ -44,20 +40,20 @@ func (c *Quirks) Record(t Quirk, path string) {
 	*c = append(*c, entry)
 }
 
-// Add notes what a part of the request used.
+// Add records all uses in list.
 func (c *Quirks) Add(list []QuirkUse) {
 	for _, quirk := range list {
 		c.Record(quirk.Quirk, quirk.Path)
 	}
 }
 
-// Lenience is a dialect at work: what may be tolerated, and what was.
+// Lenience applies a dialect to one request and records the quirks that the request uses.
 type Lenience struct {
 	Dialect Dialect
 	Quirks  Quirks
 }
 
-// Tolerate reports whether a deviation is tolerated, and notes that it was.
+// Tolerate reports whether the dialect allows the quirk, and records its use if so.
 func (l *Lenience) Tolerate(t Quirk, path string) bool {
 	if !l.Dialect.Allows(t) {
 		return false
@@ -66,8 +62,8 @@ func (l *Lenience) Tolerate(t Quirk, path string) bool {
 	return true
 }
 
-// Find is ResourceType.Find for a name in a request: what is spelled otherwise
-// than RFC 7644 §3.10 has it is noted.
+// Find is like ResourceType.Find, but accepts a name that deviates from RFC 7644 §3.10 only if the dialect allows it,
+// and records the quirks used.
 func (l *Lenience) Find(rt *ResourceType, name string) (Ref, bool) {
 	ref, needs, ok := rt.find(name)
 	for _, t := range needs {
@@ -76,10 +72,9 @@ func (l *Lenience) Find(rt *ResourceType, name string) (Ref, bool) {
 	return ref, ok
 }
 
-// ResolveKey resolves a name that is a key of an object: of a body, of the value of a
-// PATCH without path, or of the object that stands there under the URN of a
-// schema, in which case within is that schema. path is the key as a path from
-// the root; what of it is in brackets is not looked at.
+// ResolveKey resolves an object key to an attribute. The object is a request body, the value of a PATCH operation
+// without a path, or an object nested in either under a schema URN, in which case within is that schema. The returned
+// path is the key as a path from the root of the resource. A filter in brackets is not parsed.
 func (l *Lenience) ResolveKey(rt *ResourceType, within *Schema, key string) (path string, ref Ref, ok bool) {
 	path = strings.TrimSpace(key)
 	name, _, _ := strings.Cut(path, "[")
@@ -94,8 +89,8 @@ func (l *Lenience) ResolveKey(rt *ResourceType, within *Schema, key string) (pat
 	return path, ref, ok && (plain || l.Tolerate(QualifiedKey, key))
 }
 
-// IgnoreUnknown judges a key that Key does not resolve: a name that no schema has is
-// left out, and noted; one that could mean several attributes is refused.
+// IgnoreUnknown handles a key that ResolveKey could not resolve. If no schema defines the name and the dialect allows
+// unknown attributes, it records the quirk and returns nil. An ambiguous name is always an error.
 func (l *Lenience) IgnoreUnknown(rt *ResourceType, path string) error {
 	if _, _, ambiguous := rt.findAmbiguity(path); !ambiguous && l.Tolerate(UnknownAttribute, path) {
 		return nil
@@ -103,8 +98,8 @@ func (l *Lenience) IgnoreUnknown(rt *ResourceType, path string) error {
 	return NewError(InvalidValue, path, "%s", rt.ExplainUnresolved(path))
 }
 
-// CheckMessageSchemas checks that a protocol message, such as a PATCH, names its schema (RFC
-// 7644 §3.1). v is its member schemas.
+// CheckMessageSchemas checks that a protocol message, such as a PATCH request, lists its schema urn (RFC 7644 §3.1). v
+// is the value of the message's "schemas" attribute.
 func (l *Lenience) CheckMessageSchemas(v any, urn string) error {
 	list, ok := v.([]any)
 	if text, isText := v.(string); isText && l.Tolerate(SingleForList, "schemas") {

@@ -5,21 +5,20 @@ import (
 	"strings"
 )
 
-// Ref is an attribute reference that was resolved against a resource type
-// (RFC 7644 §3.10). Attr is nil when it names a schema as a whole.
+// Ref is an attribute reference that has been resolved against a resource type (RFC 7644 §3.10). Attr is nil if the
+// reference is to an entire schema.
 type Ref struct {
-	// URN is the extension's URN; empty for common and core attributes, but not
-	// for the core schema as a whole.
+	// URN is the URN of the extension, or of the core schema if the reference is to that entire schema. It is empty for
+	// common and core attributes.
 	URN  string
 	Attr *Attribute
 	Sub  *Attribute
 }
 
-// Target returns the attribute that has the value: the sub-attribute, if there is one.
+// Target returns the sub-attribute if there is one, and otherwise the attribute.
 func (r Ref) Target() *Attribute { return cmp.Or(r.Sub, r.Attr) }
 
-// String returns the canonical spelling: emails.value, or for extensions
-// urn:…:User:manager.value.
+// String returns the canonical path, such as emails.value, or urn:…:User:manager.value for an extension attribute.
 func (r Ref) String() string {
 	var b strings.Builder
 	b.WriteString(r.URN)
@@ -36,29 +35,28 @@ func (r Ref) String() string {
 	return b.String()
 }
 
-// Find resolves what a client calls an attribute. It is the one rule for names,
-// in bodies, paths, filters, projections and orders. Letter case and blanks
-// around the name do not count.
+// Find resolves an attribute name sent by a client. It is used for all names in bodies, paths, filters, projections and
+// sort parameters. Case and surrounding white space are ignored. It accepts these forms:
 //
-//	userName, name.givenName        a common or core attribute, or a part of it
-//	urn:…:core:2.0:User:userName    the same with its URN
+//	userName, name.givenName        a common or core attribute or sub-attribute
+//	urn:…:core:2.0:User:userName    the same, qualified with its URN
 //	urn:…:enterprise:2.0:User:manager.value
-//	                                an attribute of an extension
+//	                                an extension attribute
 //	urn:…:enterprise:2.0:User.manager, urn:…:enterprise:2.0Usermanager
-//	                                a URN whose colons became dots, or got lost
+//	                                a URN with dots for colons, or with missing colons
 //	urn:…:core:2.0:User:name:givenName
-//	                                a colon before a part
-//	manager, manager.value          without URN, where one extension has the name
-//	urn:…:core:2.0:User             a schema as a whole
+//	                                a colon before the sub-attribute
+//	manager, manager.value          an unqualified extension attribute, if unambiguous
+//	urn:…:core:2.0:User             an entire schema
 //
-// ok is false when the resource type has no such attribute.
+// ok is false if the resource type has no such attribute.
 func (rt *ResourceType) Find(name string) (ref Ref, ok bool) {
 	ref, _, ok = rt.find(name)
 	return ref, ok
 }
 
-// find is Find that also tells which quirk the spelling asks for: none for
-// the forms of RFC 7644 §3.10.
+// find is like Find, but also returns the quirks that the spelling of name requires. The forms of RFC 7644 §3.10
+// require none.
 func (rt *ResourceType) find(name string) (ref Ref, needs []Quirk, ok bool) {
 	s, rest, exact := rt.splitURN(strings.TrimSpace(name))
 	attr, sub := cutSub(rest)
@@ -82,7 +80,7 @@ func (rt *ResourceType) find(name string) (ref Ref, needs []Quirk, ok bool) {
 	return ref, needs, ref.Sub != nil
 }
 
-// cutSub cuts a name without URN before its separator, with which sub begins.
+// cutSub splits a name without a URN into attribute and sub-attribute. sub includes the leading separator.
 func cutSub(name string) (attr, sub string) {
 	if i := strings.IndexAny(name, ".:"); i >= 0 {
 		return name[:i], name[i:]
@@ -90,11 +88,10 @@ func cutSub(name string) (attr, sub string) {
 	return name, ""
 }
 
-// resolveName finds the attribute that a name means below the URN of a schema, which is
-// nil where there was none. Without the URN of an extension the name may be one of
-// an extension too; other is a second one that it could mean then. The enterprise
-// extension goes before an organization's own, so that defining one takes nothing
-// away.
+// resolveName returns the attribute that name refers to in the schema s, which is nil if the name had no URN. Unless s
+// is an extension, the name may also refer to an attribute of any extension; if it is ambiguous, other is a second
+// candidate. The enterprise extension takes precedence over custom schemas, so that adding a custom schema does not
+// break names that worked before.
 func (rt *ResourceType) resolveName(s *Schema, name string) (ref, other Ref) {
 	if s != nil && s != rt.Core {
 		return Ref{URN: s.ID, Attr: s.Attribute(name)}, Ref{}
@@ -117,8 +114,7 @@ func (rt *ResourceType) resolveName(s *Schema, name string) (ref, other Ref) {
 	return ref, other
 }
 
-// findAmbiguity returns two of the attributes that a name could mean; ok is false where
-// it means one, or none.
+// findAmbiguity returns two of the attributes that name could refer to. ok is false if it refers to at most one.
 func (rt *ResourceType) findAmbiguity(name string) (ref, other Ref, ok bool) {
 	name, _, _ = strings.Cut(name, "[")
 	s, rest, _ := rt.splitURN(strings.TrimSpace(name))
@@ -127,8 +123,8 @@ func (rt *ResourceType) findAmbiguity(name string) (ref, other Ref, ok bool) {
 	return ref, other, other.Attr != nil
 }
 
-// ExplainUnresolved says why Find does not know a name: no schema has it, or several
-// extensions do.
+// ExplainUnresolved returns a message that explains why Find cannot resolve name: either no schema defines it, or
+// several extensions do.
 func (rt *ResourceType) ExplainUnresolved(name string) string {
 	if ref, other, ok := rt.findAmbiguity(name); ok {
 		return Quote(name) + " could be " + ref.String() + " or " + other.String() + "; name it with its URN"
@@ -136,18 +132,17 @@ func (rt *ResourceType) ExplainUnresolved(name string) string {
 	return rt.Name + " has no attribute " + Quote(name)
 }
 
-// SplitURN cuts the URN of a known schema off the front of a name, in any of the
-// spellings that Find reads. It returns the schema, or nil when the name is none
-// that begins with one, and what follows the URN and its separator.
+// SplitURN removes the URN of a known schema from the start of name, in any of the spellings that Find accepts. It
+// returns the schema and the text after the URN and its separator. The schema is nil if name does not start with a
+// known URN.
 func (rt *ResourceType) SplitURN(name string) (s *Schema, rest string) {
 	s, rest, _ = rt.splitURN(name)
 	return s, rest
 }
 
-// splitURN looks for a schema that has what follows its URN, because URNs hold dots
-// and colons themselves, may begin with one another, and may have lost the colon
-// after them. A URN in its own spelling goes before others, a longer one before a
-// shorter one.
+// splitURN implements SplitURN. A schema matches only if it defines the attribute that follows its URN, because URNs
+// contain dots and colons, may be prefixes of one another, and may be sent without the colon after them. An exactly
+// spelled URN takes precedence over a misspelled one, and a longer URN over a shorter one.
 func (rt *ResourceType) splitURN(name string) (s *Schema, rest string, exact bool) {
 	rest = name
 	if !strings.Contains(name, ":") && !isURN(name) {
@@ -169,12 +164,12 @@ func (rt *ResourceType) splitURN(name string) (s *Schema, rest string, exact boo
 	return s, rest, exact
 }
 
-// isURN reports whether a name begins as all URNs do.
+// isURN reports whether name starts with "urn" and a separator.
 func isURN(name string) bool {
 	return len(name) > 3 && strings.EqualFold(name[:3], "urn") && isSeparator(name[3])
 }
 
-// leadingName is the name of an attribute (RFC 7643 §2.1) at the front of a text.
+// leadingName returns the attribute name (RFC 7643 §2.1) at the start of text.
 func leadingName(text string) string {
 	for i, c := range []byte(text) {
 		if !isAlphanumeric(c) && strings.IndexByte("$-_", c) < 0 {
@@ -184,8 +179,8 @@ func leadingName(text string) string {
 	return text
 }
 
-// cutURN cuts one URN off the front of a name, and the separator after it. exact is
-// false when a separator is another one than it should be, is missing or doubled.
+// cutURN removes urn and the separator after it from the start of name. exact is false if a separator is wrong, missing
+// or repeated.
 func cutURN(name, urn string) (rest string, exact, ok bool) {
 	if n := len(urn); len(name) >= n && strings.EqualFold(name[:n], urn) {
 		rest = strings.TrimLeft(name[n:], ":.")

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// userWithTwoBadges are extensions that share the name of an attribute.
+// userWithTwoBadges returns the User resource type with two extensions that define attributes of the same name.
 func userWithTwoBadges() *ResourceType {
 	badge := func(urn string) Extension {
 		return Extension{Schema: &Schema{ID: urn, Attributes: []Attribute{{Name: "number"}, {Name: "department"}}}}
@@ -52,7 +52,7 @@ func TestFind(t *testing.T) {
 	}
 }
 
-// A name that several extensions have is refused, never left out.
+// A name that several extensions define is rejected rather than ignored.
 func TestParse_ambiguousName(t *testing.T) {
 	for _, name := range []string{"number", UserURN + ":number", UserURN + "Number", "number[type eq 7]"} {
 		_, _, err := Read(userWithTwoBadges(), Object{"userName": "u", name: "7"}, Interop())
@@ -62,7 +62,7 @@ func TestParse_ambiguousName(t *testing.T) {
 	}
 }
 
-// FuzzFind: what is found has a canonical name, which finds the same.
+// FuzzFind checks that the canonical name of a resolved attribute resolves to the same attribute, without any quirk.
 func FuzzFind(f *testing.F) {
 	for _, name := range []string{"userName", "urn:x:badge:1.0:User.number", UserURN + ":emails.value", EnterpriseURN, "urn:", "urn:x:badge:10:User:Old", "a.b.c"} {
 		f.Add(name)

@@ -6,10 +6,10 @@ import (
 	"strings"
 )
 
-// maxDigits bounds the text of a number, and with it the cost of comparing.
+// maxDigits limits the length of a number, and thus the cost of comparing numbers.
 const maxDigits = 64
 
-// ParseNumber reads a number that was written as text.
+// ParseNumber parses a number that a client sent as a string.
 func ParseNumber(text string) (n json.Number, ok bool) {
 	if len(text) > maxDigits {
 		return "", false
@@ -19,12 +19,12 @@ func ParseNumber(text string) (n json.Number, ok bool) {
 	return n, ok && err == nil
 }
 
-// splitDecimal takes a number apart, exactly: it is digits·10^exponent, and digits ends
-// with no zero. Equal numbers have equal parts, however they are written.
+// splitDecimal returns digits and exponent such that n is exactly digits·10^exponent and digits has no trailing zeros.
+// Equal numbers give equal results, regardless of their notation.
 func splitDecimal(n json.Number) (digits string, exponent int) {
-	const maxExponent = 1 << 30 // beyond all numbers that are accepted
+	const maxExponent = 1 << 30 // larger than the exponent of any accepted number
 	mantissa, power, _ := strings.Cut(strings.ToLower(n.String()), "e")
-	exponent, _ = strconv.Atoi(power) // none is 0, and one out of range the nearest int
+	exponent, _ = strconv.Atoi(power) // Atoi returns 0 if there is no exponent, and clamps on overflow
 	whole, fraction, _ := strings.Cut(mantissa, ".")
 	unsigned := strings.TrimPrefix(whole, "-")
 	all := strings.TrimLeft(unsigned+fraction, "0")
@@ -36,8 +36,8 @@ func splitDecimal(n json.Number) (digits string, exponent int) {
 	return whole[:len(whole)-len(unsigned)] + digits, exponent
 }
 
-// Integer returns the whole number that a number is. Clients that know only floating
-// point write 12 as 12.0 or 1.2E1.
+// Integer returns n as an int64. ok is false if n is not a whole number in that range. Clients that have only
+// floating-point numbers send 12 as 12.0 or 1.2E1.
 func Integer(n json.Number) (i int64, ok bool) {
 	digits, exponent := splitDecimal(n)
 	if exponent < 0 || exponent > 18 { // int64 has 19 digits

@@ -21,7 +21,7 @@ func TestInteger(t *testing.T) {
 	}
 }
 
-// A value is the same one however it is written.
+// Equal values have the same key, regardless of their notation.
 func TestValueKey_ignoresNotation(t *testing.T) {
 	for _, c := range []struct {
 		typ         Type

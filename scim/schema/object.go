@@ -6,14 +6,13 @@ import (
 	"strings"
 )
 
-// Object is a resource, or a complex value, in canonical names. Its values are
-// string, bool, json.Number, []any and Object. An absent attribute has no key:
-// null and empty lists do not occur (RFC 7643 §2.5). The attributes of an
-// extension live in an Object under the extension's URN. Members are Objects
-// under "members".
+// Object is a resource or a complex value, keyed by canonical attribute names. Its values are of type string, bool,
+// json.Number, []any or Object. An unassigned attribute has no key, so null and empty lists do not occur (RFC 7643
+// §2.5). The attributes of an extension are in an Object under the extension's URN. A group's members are a list of
+// Objects under "members".
 type Object = map[string]any
 
-// Clone copies an Object in depth.
+// Clone returns a deep copy of o.
 func Clone(o Object) Object {
 	c := make(Object, len(o))
 	for k, v := range o {
@@ -36,7 +35,7 @@ func cloneValue(v any) any {
 	return v
 }
 
-// Equal reports whether two values of Objects are the same.
+// Equal reports whether two attribute values, or two Objects, are deeply equal.
 func Equal(a, b any) bool {
 	switch a := a.(type) {
 	case Object:
@@ -49,12 +48,11 @@ func Equal(a, b any) bool {
 	return a == b
 }
 
-// Get returns the value at a canonical path such as userName, name.givenName,
-// or urn:…:User:manager.value; nil when there is none. It does not look into
-// lists.
+// Get returns the value at a canonical path such as userName, name.givenName or urn:…:User:manager.value, or nil if
+// there is none. It does not descend into lists.
 func Get(o Object, path string) any {
 	if strings.Contains(path, ":") {
-		urn := "" // the longest, since URNs may be prefixes of each other
+		urn := "" // the longest match, since URNs may be prefixes of one another
 		for key, v := range o {
 			if _, ok := v.(Object); ok && len(key) > len(urn) && strings.HasPrefix(path, key+":") {
 				urn = key
@@ -73,21 +71,21 @@ func Get(o Object, path string) any {
 	return inner[rest]
 }
 
-// String returns the text at a canonical path (see Get), or "".
+// String returns the string at a canonical path (see Get), or "" if there is none.
 func String(o Object, path string) string {
 	s, _ := Get(o, path).(string)
 	return s
 }
 
-// Active returns the administrative status; present is false when the client did
-// not say, which means active on create and unchanged on replace.
+// Active returns the value of the "active" attribute. present is false if the client omitted it, which means active for
+// a create and unchanged for a replace.
 func Active(o Object) (active, present bool) {
 	active, present = o["active"].(bool)
 	return active, present
 }
 
-// Values returns the "value" of each element of a multi-valued complex attribute
-// such as emails, the primary one first, otherwise in order.
+// Values returns the "value" of each element of a multi-valued complex attribute such as emails. The primary value
+// comes first, and the others keep their order.
 func Values(o Object, name string) []string {
 	list, _ := o[name].([]any)
 	values := make([]string, 0, len(list))
@@ -106,18 +104,17 @@ func Values(o Object, name string) []string {
 	return values
 }
 
-// Emails returns the e-mail addresses, the primary one first.
+// Emails returns the user's email addresses, with the primary address first.
 func Emails(o Object) []string { return Values(o, "emails") }
 
-// Member is one member of a group as a client named it. Only ID counts; the
-// others are what the client believes.
+// Member is a group member as sent by a client. Only ID identifies the member; Type and Display are unverified.
 type Member struct {
 	ID      string
 	Type    string
 	Display string
 }
 
-// Members reads the members of a group Object, each id once.
+// Members returns the members of a group, without duplicate IDs.
 func Members(o Object) []Member {
 	list, _ := o["members"].([]any)
 	members := make([]Member, 0, len(list))
@@ -137,8 +134,8 @@ func Members(o Object) []Member {
 	return members
 }
 
-// SchemasInUse lists the URNs of the schemas that an Object uses: the core schema and
-// each extension with a value, in the resource type's order (RFC 7643 §3).
+// SchemasInUse returns the URNs of the schemas that o uses: the core schema and each extension that has a value, in the
+// order of the resource type (RFC 7643 §3).
 func SchemasInUse(rt *ResourceType, o Object) []any {
 	urns := []any{rt.Core.ID}
 	for _, e := range rt.Extensions {

@@ -6,10 +6,9 @@ import (
 	"strings"
 )
 
-// Parse reads the body of a POST or PUT. It gives the resource in canonical
-// form, with readOnly attributes, unknown attributes and the password left out,
-// and what was tolerated. Errors are *Error: invalidSyntax for a body that is
-// no JSON object, invalidValue for a value that breaks the schema.
+// Parse parses the body of a POST or PUT request. It returns the resource in canonical form, without readOnly
+// attributes, unknown attributes and the password, and the quirks that were tolerated. Errors are of type *Error:
+// invalidSyntax if the body is not a JSON object, and invalidValue if a value violates the schema.
 func Parse(rt *ResourceType, body []byte, d Dialect) (Object, []QuirkUse, error) {
 	v, err := DecodeJSON(body)
 	if err != nil {
@@ -18,8 +17,7 @@ func Parse(rt *ResourceType, body []byte, d Dialect) (Object, []QuirkUse, error)
 	return Read(rt, v, d)
 }
 
-// Read is Parse for a value that DecodeJSON gave, such as the data of a Bulk
-// operation.
+// Read is like Parse, but takes a value that DecodeJSON has already decoded, such as the data of a bulk operation.
 func Read(rt *ResourceType, v any, d Dialect) (Object, []QuirkUse, error) {
 	body, ok := v.(Object)
 	if !ok {
@@ -44,8 +42,8 @@ func sortedKeys(o Object) []string {
 	return keys
 }
 
-// checkSchemas checks the list of URNs that RFC 7644 §3.1 wants in every body. What
-// the client lists is not kept: the server lists what is in use.
+// checkSchemas validates the "schemas" attribute, which RFC 7644 §3.1 requires in every body. The client's list is not
+// stored; the server computes it from the attributes that are present.
 func (p *parser) checkSchemas(body Object) error {
 	v, _ := lookup(body, "schemas")
 	if v == nil {
@@ -95,9 +93,8 @@ func (p *parser) readResource(body Object) (Object, error) {
 	return o, CheckRequired(p.rt, o)
 }
 
-// readAttributes reads the keys of a body into o, or those of an object that stands
-// under the URN of a schema. Paths that lead below an attribute are the concern
-// of patch.Read.
+// readAttributes reads the attributes in body into o. If body is the object under a schema's URN, within is that
+// schema. Keys that are paths into an attribute are handled by patch.Read, not here.
 func (p *parser) readAttributes(o Object, within *Schema, body Object) error {
 	for _, key := range sortedKeys(body) {
 		if p.putCanonical(o, within, key, body[key]) {
@@ -124,7 +121,7 @@ func (p *parser) readAttributes(o Object, within *Schema, body Object) error {
 	return nil
 }
 
-// ensureObject returns the object of an extension, made when it is missing.
+// ensureObject returns the object under key in o, creating it if it is missing.
 func ensureObject(o Object, key string) Object {
 	ext, ok := o[key].(Object)
 	if !ok {
@@ -134,8 +131,8 @@ func ensureObject(o Object, key string) Object {
 	return ext
 }
 
-// put sets an attribute. Clients may name it in several spellings, if they give it
-// one value.
+// put sets an attribute. A client may send the same attribute under several spellings, provided that the values are
+// equal.
 func (p *parser) put(o Object, ref Ref, v any) error {
 	value, err := p.ReadValue(ref.Attr, ref.String(), v)
 	if err == nil && ref.Attr.Linked {
@@ -154,8 +151,8 @@ func (p *parser) put(o Object, ref Ref, v any) error {
 	return nil
 }
 
-// CheckLinks refuses members without an id, and the SCIM 1.1 way of deleting
-// one, which must not be read as adding it. raw is what the client sent.
+// CheckLinks rejects members that have no ID. It also rejects the SCIM 1.1 syntax for deleting a member, which must not
+// be mistaken for adding the member. raw is the value as the client sent it.
 func CheckLinks(path string, raw any) error {
 	items, many := raw.([]any)
 	if !many {
@@ -173,7 +170,7 @@ func CheckLinks(path string, raw any) error {
 	return nil
 }
 
-// hasAnyValue reports whether an object holds anything.
+// hasAnyValue reports whether at least one field of o has a value.
 func hasAnyValue(o Object) bool {
 	for _, v := range o {
 		if !IsUnassigned(v) {
@@ -183,9 +180,8 @@ func hasAnyValue(o Object) bool {
 	return false
 }
 
-// CheckRequired refuses a resource that lacks a required attribute, or has only
-// blanks in it. Required attributes of an extension count when the extension is
-// used or itself required.
+// CheckRequired returns an error if a required attribute is missing or contains only white space. The required
+// attributes of an extension are checked only if the extension is in use or is itself required.
 func CheckRequired(rt *ResourceType, o Object) error {
 	if err := checkRequiredAttributes("", rt.Core.Attributes, o); err != nil {
 		return err

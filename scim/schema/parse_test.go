@@ -20,7 +20,7 @@ func scimType(err error) string {
 	return ""
 }
 
-// formatQuirks lists quirks as name:path.
+// formatQuirks returns the quirks as space-separated name:path pairs.
 func formatQuirks(list []QuirkUse) string {
 	parts := make([]string, len(list))
 	for i, c := range list {
@@ -223,7 +223,7 @@ func TestQuirks_bounded(t *testing.T) {
 	}
 	body.WriteString(`,"emails":[{"value":"x","type":"work"}` + strings.Repeat(`,{"value":"x","type":"work","colour":"red"}`, 100) + "]}")
 	_, quirks, err := Parse(User(), []byte(body.String()), Interop())
-	if err != nil || len(quirks) != maxQuirkUses+2 { // no schemas, and a value twice
+	if err != nil || len(quirks) != maxQuirkUses+2 { // plus missingSchemas and duplicateValue
 		t.Fatalf("%d quirks, %v", len(quirks), err)
 	}
 	if quirks[1].Path != "emails.colour" {

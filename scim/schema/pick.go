@@ -5,14 +5,14 @@ import (
 	"strings"
 )
 
-// Pick puts members of a stored resource into o, as Decode would: those of the
-// names, which must not be schemas. It trusts the form that Encode gave, decodes
-// nothing else, and reads no further than the last of them.
+// Pick decodes the named top-level attributes of a stored resource into o, with the same result as Decode. names must
+// not include "schemas". Pick assumes that stored was produced by Encode. It skips other attributes without decoding
+// them, and stops after the last named one.
 func Pick(stored string, names []string, o Object) error {
 	for pos, left := 0, len(names); left > 0 && pos < len(stored) && stored[pos] != '}'; {
-		end := skipString(stored, pos+1) // behind { or ,
+		end := skipString(stored, pos+1) // the key starts after { or ,
 		name := stored[pos+2 : end-1]
-		pos = end + 1 // behind the colon
+		pos = end + 1 // after the colon
 		if !slices.Contains(names, name) {
 			pos = skipValue(stored, pos)
 			continue
@@ -28,7 +28,7 @@ func Pick(stored string, names []string, o Object) error {
 	return nil
 }
 
-// skipValue returns where the comma or brace behind a member's value is.
+// skipValue returns the offset of the comma or closing brace that follows the JSON value at pos.
 func skipValue(s string, pos int) int {
 	for depth := 0; pos < len(s); {
 		switch s[pos] {
@@ -52,7 +52,7 @@ func skipValue(s string, pos int) int {
 	return pos
 }
 
-// skipString returns where a string ends that begins with the quote at a place.
+// skipString returns the offset just past the JSON string whose opening quote is at pos.
 func skipString(s string, pos int) int {
 	for start := pos + 1; ; {
 		length := strings.IndexByte(s[pos+1:], '"')
@@ -70,7 +70,7 @@ func skipString(s string, pos int) int {
 	}
 }
 
-// PickString returns what Pick gives for one text of the core schema.
+// PickString returns one top-level string attribute of a stored resource, without decoding the others.
 func PickString(stored, name string) (text string, ok bool) {
 	o := Object{}
 	_ = Pick(stored, []string{name}, o)

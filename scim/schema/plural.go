@@ -8,8 +8,7 @@ import (
 	"time"
 )
 
-// CheckPrimary refuses a list in which more than one element is primary
-// (RFC 7643 §2.4).
+// CheckPrimary returns an error if more than one element of list is primary (RFC 7643 §2.4).
 func CheckPrimary(path string, list []any) error {
 	count := 0
 	for _, element := range list {
@@ -31,16 +30,16 @@ func IsPrimary(element any) bool {
 	return primary
 }
 
-// MaxValues bounds the elements of a multi-valued attribute that is part of the
-// document, MaxLinks those of one list of members.
+// MaxValues is the maximum number of elements of a multi-valued attribute in the stored document. MaxLinks is the
+// maximum number of members in one list.
 const (
 	MaxValues = 1000
 	MaxLinks  = 250_000
 )
 
-// ValueKey is equal for elements of a multi-valued attribute that are the same
-// value: equal in "value" and "type" under the letter case rule of each, or,
-// without "value" or with sub-attributes of its own, equal as a whole.
+// ValueKey returns a key that is equal for duplicate elements of a multi-valued attribute. Elements are duplicates if
+// their "value" and "type" are equal, each according to its caseExact setting. Elements that have no "value", or whose
+// attribute defines custom sub-attributes, must be equal in all sub-attributes.
 func ValueKey(a *Attribute, element any) string {
 	o, ok := element.(Object)
 	if !ok {
@@ -63,7 +62,7 @@ func scalarKey(a *Attribute, v any) string {
 	switch v := v.(type) {
 	case string:
 		if a.Type == TypeDateTime {
-			at, _ := ParseTime(v) // it was read once
+			at, _ := ParseTime(v) // already validated
 			return at.UTC().Format(time.RFC3339Nano)
 		}
 		if a.CaseExact {
@@ -85,9 +84,8 @@ func scalarKey(a *Attribute, v any) string {
 	return ""
 }
 
-// Dedupe drops elements that repeat an earlier one (RFC 7643 §2.4). If the
-// repetition was the primary one, the survivor becomes it. The second result
-// reports whether any was dropped.
+// Dedupe removes elements that duplicate an earlier one (RFC 7643 §2.4). If a removed element was primary, the earlier
+// one becomes primary. The second result reports whether any element was removed.
 func Dedupe(a *Attribute, list []any) ([]any, bool) {
 	if len(list) < 2 {
 		return list, false
@@ -119,8 +117,8 @@ func (r *Reader) dedupe(a *Attribute, path string, list []any) ([]any, error) {
 	return kept, nil
 }
 
-// Preferred returns the element of a list that stands for all: the primary one, or
-// else the first; nil where there is none.
+// Preferred returns the primary element of list, or the first element if none is primary. It returns nil if list is
+// empty.
 func Preferred(list []any) any {
 	for _, element := range list {
 		if IsPrimary(element) {
@@ -133,9 +131,9 @@ func Preferred(list []any) any {
 	return list[0]
 }
 
-// KeepLabels returns a list of one value that came without labels, in place of
-// another list, the labels of the value that stood for that. A display that only
-// repeated the old value is none.
+// KeepLabels handles the replacement of the list old by bare, a list of one value that was sent without labels. It
+// returns bare with the labels of old's preferred element added. A "display" that merely repeats the old value is not
+// copied.
 func KeepLabels(a *Attribute, old, bare []any) []any {
 	before, _ := Preferred(old).(Object)
 	if len(bare) != 1 || !a.canHaveLabels() {
@@ -155,8 +153,8 @@ func KeepLabels(a *Attribute, old, bare []any) []any {
 	return []any{after}
 }
 
-// KeepLabels is the function of that name for a list of a resource that replaces
-// another.
+// KeepLabels applies the package-level KeepLabels function to the referenced attribute when the resource after replaces
+// before. It modifies after.
 func (r Ref) KeepLabels(before, after Object) {
 	if r.Attr == nil || r.Sub != nil {
 		return

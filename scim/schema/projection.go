@@ -5,28 +5,26 @@ import (
 	"strings"
 )
 
-// Projection is what a client asked to see by attributes and
-// excludedAttributes (RFC 7644 §3.9). The zero value shows everything that is
-// returned by default.
+// Projection selects the attributes of a response, as requested by the attributes and excludedAttributes parameters
+// (RFC 7644 §3.9). The zero value selects all attributes that are returned by default.
 type Projection struct {
 	rt *ResourceType
-	// only is set when attributes were named: nothing else is shown but the
-	// attributes that are always returned.
+	// only is true if the attributes parameter was given. The response then contains only the named attributes and
+	// those that are always returned.
 	only  bool
 	named []selection
 }
 
-// selection is one attribute that was named, whole or by some sub-attributes.
-// attr is empty for a whole schema.
+// selection is an attribute named in a parameter, either in full or by some of its sub-attributes. attr is empty if an
+// entire schema was named.
 type selection struct {
 	urn, attr string
 	subs      []string
 }
 
-// NewProjection compiles the two parameters; each is a list whose items may
-// hold several names separated by commas. Names are those of ResourceType.Find,
-// plus emails[type eq "work"], which counts as emails. Unknown names are ignored.
-// When both are given, attributes wins.
+// NewProjection compiles the attributes and excludedAttributes parameters. Each item of a parameter may contain several
+// comma-separated names, in any form that ResourceType.Find accepts. Filters are dropped, so emails[type eq "work"] is
+// treated as emails. Unknown names are ignored. If both parameters are given, attributes takes precedence.
 func NewProjection(rt *ResourceType, attributes, excluded []string) Projection {
 	if names := splitNames(attributes); len(names) > 0 {
 		return Projection{rt: rt, only: true, named: resolveSelections(rt, names)}
@@ -34,8 +32,7 @@ func NewProjection(rt *ResourceType, attributes, excluded []string) Projection {
 	return Projection{rt: rt, named: resolveSelections(rt, splitNames(excluded))}
 }
 
-// splitNames cuts at commas that are not within brackets, and drops what is
-// within brackets.
+// splitNames splits the items of list at commas outside brackets, and drops the bracketed filters.
 func splitNames(list []string) []string {
 	var names []string
 	for _, text := range list {
@@ -83,8 +80,8 @@ func resolveSelections(rt *ResourceType, names []string) []selection {
 	return out
 }
 
-// addSelection merges the sub-attributes of one attribute; naming the attribute
-// as a whole swallows them.
+// addSelection adds s to list, merging it with an existing selection of the same attribute. Selecting the entire
+// attribute overrides a selection of its sub-attributes.
 func addSelection(list []selection, s selection) []selection {
 	for i := range list {
 		existing := &list[i]
@@ -105,14 +102,14 @@ func addSelection(list []selection, s selection) []selection {
 	return append(list, s)
 }
 
-// IsAll tells that everything that a resource has is shown, so that nothing needs
-// to be looked up or cut: nothing was asked for, and nothing waits for that.
+// IsAll reports whether the projection returns resources unchanged. That is the case if the client neither selected nor
+// excluded attributes and no attribute is returned only on request.
 func (p Projection) IsAll() bool {
 	return !p.only && len(p.named) == 0 && (p.rt == nil || !p.rt.onRequest)
 }
 
-// Includes reports whether any part of a common or core attribute, such as members,
-// groups or meta, is shown; when not it need not be loaded.
+// Includes reports whether the response contains any part of a common or core attribute, such as members, groups or
+// meta. If it does not, the attribute need not be loaded.
 func (p Projection) Includes(name string) bool {
 	for _, s := range p.named {
 		if s.urn == "" && strings.EqualFold(s.attr, name) {
@@ -129,8 +126,8 @@ func (p Projection) Includes(name string) bool {
 	return a != nil && a.Returned == ReturnedAlways
 }
 
-// Apply returns a resource with what is shown. The argument is left as it is; the
-// result may share values with it. schemas stays that of the whole resource.
+// Apply returns a resource with only the selected attributes of o. It does not modify o, but the result may share
+// values with it. The "schemas" attribute remains that of the complete resource.
 func (p Projection) Apply(o Object) Object {
 	if p.rt == nil {
 		return o
@@ -154,7 +151,7 @@ func (p Projection) Apply(o Object) Object {
 	return out
 }
 
-// namesSchema reports whether a schema was named as such.
+// namesSchema reports whether the parameter names the entire schema with the given URN.
 func (p Projection) namesSchema(urn string) bool {
 	return slices.ContainsFunc(p.named, func(s selection) bool { return s.urn == urn && s.attr == "" })
 }
@@ -172,8 +169,8 @@ func (p Projection) projectExtension(s *Schema, ext Object) Object {
 	return out
 }
 
-// projectAttribute returns what is shown of a value, nil for nothing. whole says that its
-// schema was named as such.
+// projectAttribute returns the selected part of the value v, or nil if nothing is selected. whole reports whether the
+// parameter names the attribute's entire schema.
 func (p Projection) projectAttribute(urn string, a *Attribute, v any, whole bool) any {
 	switch a.Returned {
 	case ReturnedNever:
@@ -202,7 +199,8 @@ func (p Projection) projectAttribute(urn string, a *Attribute, v any, whole bool
 	return filterSubAttributes(v, subs, p.only)
 }
 
-// filterSubAttributes keeps (or drops) the named sub-attributes of a complex value.
+// filterSubAttributes returns a complex value with only the named sub-attributes if keep is true, and without them
+// otherwise.
 func filterSubAttributes(v any, subs []string, keep bool) any {
 	switch v := v.(type) {
 	case []any:

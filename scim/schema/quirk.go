@@ -2,11 +2,11 @@ package schema
 
 import "strings"
 
-// Quirk names one deviation from the RFCs that can be granted to a
-// connection: a row of the table below. What was granted and used is a QuirkUse.
+// Quirk identifies a deviation from the RFCs that a connection may be allowed to use. Each quirk is described in
+// quirkTable, and each use is recorded as a QuirkUse.
 type Quirk uint8
 
-// The rows of the table.
+// The known quirks. See quirkTable for their descriptions.
 const (
 	MissingSchemas Quirk = iota
 	ForeignSchemas
@@ -36,21 +36,21 @@ const (
 	LabelsOnly
 	LooseTime
 
-	quirkCount // how many there are
+	quirkCount // number of quirks
 )
 
-// QuirkInfo is what the table says of a Quirk.
+// QuirkInfo describes a Quirk.
 type QuirkInfo struct {
-	Name        string   // in metrics, the sync log and the docs
-	Description string   // what is sent, and what happens with it
-	NeededBy    string   // the identity providers that need it
-	Source      string   // the document that shows it
-	Fixtures    []string // the conversations of scim/scimtest that test it
-	Strict      bool     // granted by the strict profile too, since no text of the RFCs forbids it
+	Name        string   // name in metrics, the sync log and the documentation
+	Description string   // what the client sends, and how it is handled
+	NeededBy    string   // identity providers that need the quirk
+	Source      string   // where the behavior is documented
+	Fixtures    []string // IDs of the scimtest conversations that test the quirk
+	Strict      bool     // also allowed in the strict profile, because the RFCs do not forbid it
 }
 
-// quirkTable is the whole of what a dialect is. A place that grants a quirk asks
-// Lenience.Tolerate; nothing else may depend on which identity provider is asking.
+// quirkTable describes every way in which dialects can differ. Code that tolerates a quirk calls Lenience.Tolerate; no
+// other code may depend on which identity provider sent a request.
 var quirkTable = [quirkCount]QuirkInfo{
 	MissingSchemas: {
 		Name: "missingSchemas", Description: "`schemas` is missing, or a message such as a PATCH does not contain its own: taken from the endpoint",
@@ -190,10 +190,10 @@ var quirkTable = [quirkCount]QuirkInfo{
 	},
 }
 
-// QuirkTable returns the table; the index of a row is its Quirk.
+// QuirkTable returns a copy of the descriptions of all quirks, indexed by Quirk.
 func QuirkTable() []QuirkInfo { return append([]QuirkInfo(nil), quirkTable[:]...) }
 
-// ParseQuirk is the inverse of Name; ok is false for an unknown name.
+// ParseQuirk returns the quirk with the given name. ok is false if the name is unknown.
 func ParseQuirk(name string) (t Quirk, ok bool) {
 	for i := range quirkTable {
 		if quirkTable[i].Name == name {
@@ -203,23 +203,22 @@ func ParseQuirk(name string) (t Quirk, ok bool) {
 	return 0, false
 }
 
-// Name returns the word for it in metrics, the sync log and the docs.
+// Name returns the name of the quirk in metrics, the sync log and the documentation.
 func (t Quirk) Name() string { return quirkTable[t].Name }
 
-// Dialect is the set of quirks of one connection. The zero Dialect tolerates
-// nothing; use Interop or Strict.
+// Dialect is the set of quirks that a connection may use. The zero Dialect tolerates nothing; use Interop or Strict.
 type Dialect struct{ allowed uint32 }
 
 // Allows reports whether a quirk is part of the dialect.
 func (d Dialect) Allows(t Quirk) bool { return d.allowed&(1<<t) != 0 }
 
-// With returns the dialect with one more quirk.
+// With returns a copy of the dialect that allows the quirk t.
 func (d Dialect) With(t Quirk) Dialect { return Dialect{d.allowed | 1<<t} }
 
-// Without returns the dialect with one quirk less.
+// Without returns a copy of the dialect that does not allow the quirk t.
 func (d Dialect) Without(t Quirk) Dialect { return Dialect{d.allowed &^ (1 << t)} }
 
-// String lists the names of what is allowed.
+// String returns the names of the allowed quirks, separated by spaces.
 func (d Dialect) String() string {
 	var names []string
 	for t := range quirkCount {
@@ -230,12 +229,11 @@ func (d Dialect) String() string {
 	return strings.Join(names, " ")
 }
 
-// Interop is the default: everything that some client is known to need.
+// Interop returns the default dialect, which allows every quirk that any client is known to need.
 func Interop() Dialect { return Dialect{1<<quirkCount - 1} }
 
-// Strict is Interop without the quirks that contradict the RFCs' text, such as an
-// object where text belongs. What says the same in another spelling, such as
-// "True" for a boolean, stays.
+// Strict returns a dialect without the quirks that contradict the RFCs, such as an object in place of a string. It
+// still allows unambiguous alternative spellings, such as "True" for a boolean.
 func Strict() Dialect {
 	d := Interop()
 	for t := range quirkCount {

@@ -16,10 +16,11 @@ import (
 	"domicile/scim/scimtest"
 )
 
-// serviceQuirks are granted by the service, by what the directory holds; the conversations test what they do.
+// serviceQuirks lists the quirks that the SCIM service applies itself, because they depend on the contents of the
+// directory. The conversations test them.
 var serviceQuirks = []schema.Quirk{schema.RestoreInactive, schema.KeepExternalID, schema.UnknownMember}
 
-// Every row says all that a row has to say, and its conversations use it.
+// Every entry in the quirk table is complete, and the conversations that it lists use the quirk.
 func TestQuirkTable_isComplete(t *testing.T) {
 	conversations, err := scimtest.Conversations()
 	if err != nil {
@@ -47,7 +48,8 @@ func TestQuirkTable_isComplete(t *testing.T) {
 	}
 }
 
-// quirksUsedBy collects what the texts of a conversation make use of, as far as it can be told without a directory.
+// quirksUsedBy returns the quirks that the requests of a conversation use, as far as that can be determined without a
+// directory.
 func quirksUsedBy(c scimtest.Conversation) map[schema.Quirk]bool {
 	seeds := scimtest.ReadSeeds([]scimtest.Conversation{c})
 	var inputs []clientInput
@@ -65,7 +67,7 @@ func quirksUsedBy(c scimtest.Conversation) map[schema.Quirk]bool {
 	}
 	used := map[schema.Quirk]bool{}
 	for _, a := range inputs {
-		_, quirks, _ := a.parse(a.text, schema.Interop()) // some are there to be refused
+		_, quirks, _ := a.parse(a.text, schema.Interop()) // some requests are invalid on purpose
 		for _, quirk := range quirks {
 			used[quirk.Quirk] = true
 		}
@@ -73,7 +75,8 @@ func quirksUsedBy(c scimtest.Conversation) map[schema.Quirk]bool {
 	return used
 }
 
-// clientInput is a text that a client sends, and what reads it: what was understood, and what was tolerated.
+// clientInput is a request body or filter, together with the function that parses it. That function returns the parsed
+// result as a string, and the quirks that were used.
 type clientInput struct {
 	parse func(text string, d schema.Dialect) (string, []schema.QuirkUse, error)
 	text  string
@@ -110,7 +113,7 @@ func patchGroup(body string, d schema.Dialect) (string, []schema.QuirkUse, error
 	return patchResource(schema.Group(), body, schema.Object{"displayName": "g"}, d)
 }
 
-// patchBadge is patchUser where users have a schema of the organization's own, too.
+// patchBadge is like patchUser, but for a user type that also has the custom badge schema.
 func patchBadge(body string, d schema.Dialect) (string, []schema.QuirkUse, error) {
 	custom, err := schema.ParseExtension([]byte(badge))
 	if err != nil {
@@ -127,8 +130,8 @@ func patchResource(rt *schema.ResourceType, body string, current schema.Object, 
 	return fmt.Sprintf("%s %v", schema.Encode(rt, change.Attributes), change.Members), change.Quirks, nil
 }
 
-// Granting a quirk is what makes the difference: with it alone more is understood than with all the others, and it is
-// noted.
+// For each quirk, an example input is accepted when only that quirk is allowed, and its use is recorded. With all other
+// quirks but not that one, the input is rejected or has a different result.
 func TestQuirks_eachHasAnEffect(t *testing.T) {
 	const (
 		userHead  = `{"schemas":["` + schema.UserURN + `"],"userName":"u"`
@@ -182,8 +185,7 @@ func TestQuirks_eachHasAnEffect(t *testing.T) {
 	}
 }
 
-// Every row of the table is asked for by the code, and the code asks for nothing but rows: no identity provider has its own
-// branch.
+// Every quirk in the table is used by the code, and the code has no special case for a particular identity provider.
 func TestQuirks_areUsedByCode(t *testing.T) {
 	constants := exportedConstants(t, "quirk.go")
 	if len(constants) != len(schema.QuirkTable()) {
@@ -221,7 +223,7 @@ func TestQuirks_areUsedByCode(t *testing.T) {
 	}
 }
 
-// exportedConstants lists the exported constants of the first constant declaration of a file.
+// exportedConstants returns the exported names in the first constant declaration of a file.
 func exportedConstants(t *testing.T, name string) []string {
 	t.Helper()
 	file, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.SkipObjectResolution)
@@ -278,7 +280,7 @@ func TestDialects(t *testing.T) {
 	}
 }
 
-// What is granted is noted once for each place.
+// A quirk is recorded only once for each path.
 func TestQuirks_recordedOncePerPath(t *testing.T) {
 	var l schema.Lenience
 	if l.Tolerate(schema.JSONText, "x") || len(l.Quirks) != 0 {

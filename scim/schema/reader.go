@@ -9,26 +9,26 @@ import (
 	"strings"
 )
 
-// MaxText bounds the bytes of one string value.
+// MaxText is the maximum length of a string value in bytes.
 const MaxText = 64 << 10
 
-// Reader turns JSON values of a client into canonical values of an attribute.
-// It is the only place where types are checked and coerced.
+// Reader converts the JSON values that a client sends to canonical attribute values. All type checking and coercion of
+// values happens here.
 type Reader struct {
 	Lenience
-	// Partial keeps a nil entry for every sub-attribute that the client cleared
-	// (null or ""), so that a PATCH can tell "clear" from "leave".
+	// Partial makes the Reader keep a nil entry for every sub-attribute that the client cleared with null or "", so
+	// that a PATCH can distinguish cleared sub-attributes from omitted ones.
 	Partial bool
-	// SawUnknown tells that a value had something to say under a name that no schema
-	// has. It stays until the caller takes it back.
+	// SawUnknown is set when the Reader encounters an unknown sub-attribute that has a value. It remains set until the
+	// caller resets it.
 	SawUnknown bool
-	// selector reads what Named is for.
+	// selector is true while the Reader is used by ReadSelector.
 	selector bool
 }
 
-// ReadSelector reads what names a value that is there, such as the one that a PATCH takes
-// away: labels are enough for that. Refused is what would find no value, because
-// no schema has it or the server sets it.
+// ReadSelector reads a value that identifies an existing value, such as the value of a PATCH remove operation. Unlike
+// ReadValue, it accepts elements that have only labels. It rejects an element that cannot match anything because all
+// its sub-attributes are unknown or readOnly.
 func (r *Reader) ReadSelector(a *Attribute, path string, v any) (any, error) {
 	reader := Reader{Lenience: r.Lenience, selector: true}
 	value, err := reader.ReadValue(a, path, v)
@@ -36,8 +36,8 @@ func (r *Reader) ReadSelector(a *Attribute, path string, v any) (any, error) {
 	return value, err
 }
 
-// handleUnknown refuses a sub-attribute that no schema has, unless it is to be ignored. It
-// is named once for a whole list.
+// handleUnknown returns an error for an unknown sub-attribute, unless the dialect allows it to be ignored. The path is
+// reported without a list index, so that it is recorded only once per list.
 func (r *Reader) handleUnknown(path, key string, v any) error {
 	path, _, _ = strings.Cut(path, "[")
 	path += "." + key
@@ -48,9 +48,8 @@ func (r *Reader) handleUnknown(path, key string, v any) error {
 	return NewError(InvalidValue, path, "no schema has an attribute %s", Quote(path))
 }
 
-// ReadValue reads the value of an attribute: a list for a multi-valued one. It
-// gives nil for null, [], "" and complex values without content, which all mean
-// "no value". Errors are invalidValue and name path.
+// ReadValue reads the value of an attribute, which is a list if the attribute is multi-valued. It returns nil for null,
+// [], "" and complex values without content, which all mean "no value". Errors are of type *Error and include path.
 func (r *Reader) ReadValue(a *Attribute, path string, v any) (any, error) {
 	if !a.MultiValued {
 		return r.ReadElement(a, path, v)
@@ -74,7 +73,7 @@ func (r *Reader) ReadValue(a *Attribute, path string, v any) (any, error) {
 				return nil, err
 			}
 		}
-		if o, ok := element.(Object); ok && r.Partial { // a new element has nothing to clear
+		if o, ok := element.(Object); ok && r.Partial { // a new element has no sub-attributes to clear
 			maps.DeleteFunc(o, func(_ string, v any) bool { return v == nil })
 		}
 		switch {
@@ -94,7 +93,7 @@ func (r *Reader) ReadValue(a *Attribute, path string, v any) (any, error) {
 	return out, nil
 }
 
-// elementPath names one element of a list; a list of one needs no index.
+// elementPath returns the path of element i in a list of n elements. It omits the index if n is 1.
 func elementPath(path string, i, n int) string {
 	if n == 1 {
 		return path
@@ -123,7 +122,7 @@ func (r *Reader) readList(a *Attribute, path string, v any) ([]any, error) {
 	return []any{v}, nil
 }
 
-// decodeEmbeddedJSON decodes an object or a list written as text.
+// decodeEmbeddedJSON decodes a JSON object or list that was sent inside a string, if the dialect allows it.
 func (r *Reader) decodeEmbeddedJSON(path, text string) (any, bool) {
 	trimmed := strings.TrimSpace(text)
 	if trimmed == "" || trimmed[0] != '{' && trimmed[0] != '[' {
@@ -136,7 +135,7 @@ func (r *Reader) decodeEmbeddedJSON(path, text string) (any, bool) {
 	return v, true
 }
 
-// ReadElement reads one value of an attribute, whether it is multi-valued or not.
+// ReadElement reads the value of a single-valued attribute, or one element of a multi-valued attribute.
 func (r *Reader) ReadElement(a *Attribute, path string, v any) (any, error) {
 	if list, ok := v.([]any); ok {
 		switch {
@@ -216,8 +215,8 @@ func (r *Reader) readComplex(a *Attribute, path string, v any) (any, error) {
 	return nil, nil
 }
 
-// ReadSchemaObject reads what stands under the URN of a schema: an object of its
-// attributes, or nil for no value.
+// ReadSchemaObject reads the value under a schema's URN, which must be an object of that schema's attributes. The
+// result is empty if there is no value.
 func (r *Reader) ReadSchemaObject(urn string, v any) (Object, error) {
 	if text, ok := v.(string); ok {
 		if decoded, ok := r.decodeEmbeddedJSON(urn, text); ok {
@@ -234,8 +233,8 @@ func (r *Reader) ReadSchemaObject(urn string, v any) (Object, error) {
 	return o, nil
 }
 
-// unwrap takes {"value": "{\"value\":…}"} for the object in the text, as Entra
-// writes roles.
+// unwrap replaces {"value": "{\"value\":…}"} with the object that is embedded in the string. Entra ID sends roles in
+// this form.
 func (r *Reader) unwrap(a *Attribute, path string, o Object) Object {
 	text, ok := o["value"].(string)
 	if !ok || a.Sub("value") == nil || !strings.HasPrefix(text, "{") {
@@ -254,8 +253,8 @@ func (r *Reader) unwrap(a *Attribute, path string, o Object) Object {
 	return inner
 }
 
-// scalarToObject makes an object of a lone value: JSON text, or the "value" of an
-// attribute that has such a sub-attribute.
+// scalarToObject converts a scalar that was sent for a complex attribute to an object. A string that contains JSON is
+// decoded. Any other string or number becomes the "value" sub-attribute, if the attribute has one.
 func (r *Reader) scalarToObject(a *Attribute, path string, v any) (Object, error) {
 	text, isText := v.(string)
 	if isText {
@@ -372,7 +371,7 @@ func (r *Reader) readBoolean(a *Attribute, path string, v any) (any, error) {
 	return b, nil
 }
 
-// ParseBool reads "True" or "false" in any letter case.
+// ParseBool parses "true" or "false", ignoring case.
 func ParseBool(text string) (value, ok bool) {
 	value = strings.EqualFold(text, "true")
 	return value, value || strings.EqualFold(text, "false")

@@ -13,7 +13,7 @@ type Schema struct {
 	Attributes  []Attribute
 }
 
-// Attribute finds an attribute of the schema by name, or nil.
+// Attribute returns the schema's attribute with the given name, or nil if there is none.
 func (s *Schema) Attribute(name string) *Attribute { return findAttribute(s.Attributes, name) }
 
 // Extension is a schema that adds attributes to a resource type under its own
@@ -23,9 +23,9 @@ type Extension struct {
 	Required bool
 }
 
-// ResourceType is a kind of resource (RFC 7643 §6): its core schema and the
-// extensions that an organization has. It is immutable and safe to share. One is
-// made by User or Group, and by With from those.
+// ResourceType is a type of resource (RFC 7643 §6). It consists of a core schema and the extensions that an
+// organization uses. It is immutable and safe for concurrent use. Create one with User or Group, and add extensions
+// with With.
 type ResourceType struct {
 	Name        string
 	Endpoint    string
@@ -33,19 +33,16 @@ type ResourceType struct {
 	Core        *Schema
 	Extensions  []Extension
 
-	// common are the attributes every resource has (RFC 7643 §3.1), which no
-	// schema lists.
+	// common lists the attributes that every resource has (RFC 7643 §3.1). They are not part of any schema.
 	common []Attribute
-	// onRequest tells that an extension has an attribute that is returned on
-	// request only.
+	// onRequest is true if an extension has an attribute that is returned only on request.
 	onRequest bool
-	// immutable are the immutable attributes of extensions (see CheckImmutable). The
-	// core has none but those of links, which are not changed in place.
+	// immutable lists the immutable attributes of the extensions (see CheckImmutable). The core schemas have immutable
+	// attributes only within members, which are never modified in place.
 	immutable []Ref
 }
 
-// With returns the same resource type with more extensions. The receiver is left
-// as it is.
+// With returns a copy of the resource type with additional extensions.
 func (rt *ResourceType) With(ext ...Extension) *ResourceType {
 	extended := *rt
 	extended.Extensions = make([]Extension, 0, len(rt.Extensions)+len(ext))
@@ -59,7 +56,7 @@ func (rt *ResourceType) With(ext ...Extension) *ResourceType {
 	return &extended
 }
 
-// Extension finds an extension by URN without regard to case, or nil.
+// Extension returns the extension schema with the given URN, ignoring case, or nil if there is none.
 func (rt *ResourceType) Extension(urn string) *Schema {
 	for _, e := range rt.Extensions {
 		if strings.EqualFold(e.Schema.ID, urn) {
@@ -69,8 +66,7 @@ func (rt *ResourceType) Extension(urn string) *Schema {
 	return nil
 }
 
-// Schema finds the core schema or an extension by URN without regard to case, or
-// nil.
+// Schema returns the core or extension schema with the given URN, ignoring case, or nil if there is none.
 func (rt *ResourceType) Schema(urn string) *Schema {
 	if strings.EqualFold(urn, rt.Core.ID) {
 		return rt.Core
@@ -78,8 +74,8 @@ func (rt *ResourceType) Schema(urn string) *Schema {
 	return rt.Extension(urn)
 }
 
-// Attribute finds a common or core attribute by name, or nil. Attributes of
-// extensions are found by Find.
+// Attribute returns the common or core attribute with the given name, or nil if there is none. Use Find for extension
+// attributes.
 func (rt *ResourceType) Attribute(name string) *Attribute {
 	if a := rt.Core.Attribute(name); a != nil {
 		return a
@@ -87,8 +83,8 @@ func (rt *ResourceType) Attribute(name string) *Attribute {
 	return findAttribute(rt.common, name)
 }
 
-// commonAttributes are those of RFC 7643 §3.1, in the order of an answer; meta
-// is written last.
+// commonAttributes returns the attributes of RFC 7643 §3.1 in the order in which they appear in a response. The "meta"
+// attribute is written after all other attributes.
 func commonAttributes() []Attribute {
 	return []Attribute{
 		{Name: "schemas", Type: TypeReference, MultiValued: true, Required: true, Returned: ReturnedAlways,

@@ -12,12 +12,13 @@ import (
 	"domicile/scim/schema"
 )
 
-// TestDateTime_isReturnedWithZone: a date of an organization's own comes back as an xsd:dateTime with zone, however it was written.
+// A dateTime attribute of a custom schema is returned as an xsd:dateTime with a zone, regardless of the format in which
+// it was sent.
 func TestDateTime_isReturnedWithZone(t *testing.T) {
 	const urn = "urn:example:scim:Badge"
 	for _, test := range []struct {
 		sent, want string
-		strict     bool // the strict profile takes it, too
+		strict     bool // also accepted by the strict profile
 	}{
 		{"2016-03-01", "2016-03-01T00:00:00Z", false}, {"2016-03-01T12:22", "2016-03-01T12:22:00Z", false},
 		{"2016-03-01T12:22:00+02", "2016-03-01T10:22:00Z", false}, {"2016-03-01 12:22:00Z", "2016-03-01T12:22:00Z", false},
@@ -42,7 +43,7 @@ func TestDateTime_isReturnedWithZone(t *testing.T) {
 	}
 }
 
-// TestStrict_rejectsMismatchedTypes: the strict profile refuses each simple attribute that is given an object, and each complex one that is given a text.
+// The strict profile rejects an object for any simple attribute, and a string for any complex attribute.
 func TestStrict_rejectsMismatchedTypes(t *testing.T) {
 	for _, s := range []*schema.Schema{schema.User().Core, schema.User().Extensions[0].Schema} {
 		for i := range s.Attributes {
@@ -73,7 +74,8 @@ func TestStrict_rejectsMismatchedTypes(t *testing.T) {
 	}
 }
 
-// TestSchemaDocument_hasAllCharacteristics: /Schemas says of each attribute what RFC 7643 §7 wants said, of an organization's own schema, too.
+// The /Schemas endpoint describes every attribute with all characteristics that RFC 7643 §7 requires, including the
+// attributes of custom schemas.
 func TestSchemaDocument_hasAllCharacteristics(t *testing.T) {
 	custom := mustParseExtension(t, `{"id": "urn:example:scim:schemas:Badge:1.0:User", "attributes": [{"name": "page", "type": "reference"},
 		{"name": "doors", "type": "complex", "multiValued": true, "subAttributes": [{"name": "$ref", "type": "reference"}]}]}`)

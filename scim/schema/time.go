@@ -7,28 +7,27 @@ import (
 	"time"
 )
 
-// looseDateTime is xsd:dateTime as clients write it: the zone may lack its colon, or the
-// whole time may be missing. A query string turns the + of a zone into a blank.
+// looseDateTime matches the variants of xsd:dateTime that clients send. The zone may lack its colon, and the time may
+// be missing. The + of a zone may be a space, because that is how it is decoded in a query string.
 var looseDateTime = regexp.MustCompile(`^(-?\d{4,6})-(\d\d)-(\d\d)` +
 	`(?:[Tt ](\d\d):(\d\d)(?::(\d\d)(?:[.,](\d+))?)?)?` +
 	`(?:([Zz])|([-+ ])(\d\d)(?::?(\d\d))?)?$`)
 
-// xsdDateTime is xsd:dateTime as XML Schema has it; the zone may be missing.
+// xsdDateTime matches xsd:dateTime as defined by XML Schema. The zone is optional.
 var xsdDateTime = regexp.MustCompile(`^-?\d{4,6}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?(Z|[-+]\d\d:\d\d)?$`)
 
-// FormatTime returns a dateTime that ParseTime read as it is kept and answered:
-// with date, time and zone. isExact reports whether the text was an xsd:dateTime.
+// FormatTime returns the form in which a dateTime is stored and returned, with date, time and zone. at is the result of
+// ParseTime(text). isExact reports whether text is a valid xsd:dateTime.
 func FormatTime(text string, at time.Time) (canonical string, isExact bool) {
 	form := xsdDateTime.FindStringSubmatch(text)
 	at = at.UTC()
-	if form != nil && form[1] != "" || at.Year() < 0 || at.Year() > 9999 { // others have no such form
+	if form != nil && form[1] != "" || at.Year() < 0 || at.Year() > 9999 { // RFC 3339 cannot represent other years
 		return text, form != nil
 	}
 	return at.Format(time.RFC3339Nano), form != nil
 }
 
-// ParseTime reads a dateTime (RFC 7643 §2.3.5). Without a zone it is UTC, without
-// a time the beginning of the day.
+// ParseTime parses a dateTime (RFC 7643 §2.3.5). The zone defaults to UTC, and the time to the start of the day.
 func ParseTime(text string) (at time.Time, ok bool) {
 	if at, err := time.Parse(time.RFC3339Nano, text); err == nil {
 		return at, true
@@ -38,12 +37,12 @@ func ParseTime(text string) (at time.Time, ok bool) {
 		return time.Time{}, false
 	}
 	number := func(i int) int {
-		n, _ := strconv.Atoi(part[i]) // digits, or nothing for 0
+		n, _ := strconv.Atoi(part[i]) // only digits, or empty, which gives 0
 		return n
 	}
 	year, month, day, hour, minute, second := number(1), number(2), number(3), number(4), number(5), number(6)
 	nanos, _ := strconv.Atoi((part[7] + "000000000")[:9])
-	midnight := hour == 24 && minute == 0 && second == 0 && nanos == 0 // of the next day
+	midnight := hour == 24 && minute == 0 && second == 0 && nanos == 0 // 24:00:00 is the start of the next day
 	if hour > 23 && !midnight || minute > 59 || second > 59 || number(10) > 14 || number(11) > 59 {
 		return time.Time{}, false
 	}

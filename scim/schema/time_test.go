@@ -23,7 +23,7 @@ func TestParseTime(t *testing.T) {
 	}
 }
 
-// FuzzParseTime: every moment that is read can be written as RFC 3339 has it, and is the same then.
+// FuzzParseTime checks that every parsed time is unchanged after it is formatted as RFC 3339 and parsed again.
 func FuzzParseTime(f *testing.F) {
 	for _, text := range []string{"2026-01-31", "2026-01-31T24:00:00.0+0200", "-0044-03-15T12:00:00", "2026-01-31 12:00 02:00"} {
 		f.Add(text)

@@ -7,8 +7,7 @@ const (
 	EnterpriseURN = "urn:ietf:params:scim:schemas:extension:enterprise:2.0:User"
 )
 
-// User returns the resource type of RFC 7643 §4.1 with the enterprise extension
-// of §4.3.
+// User returns the User resource type of RFC 7643 §4.1, with the enterprise extension of §4.3.
 func User() *ResourceType {
 	return &ResourceType{
 		Name:        "User",
@@ -70,8 +69,7 @@ func userSchema() *Schema {
 	}}
 }
 
-// multiValuedAttribute builds a multi-valued attribute with the default sub-attributes of
-// RFC 7643 §2.4.
+// multiValuedAttribute returns a multi-valued attribute with the default sub-attributes of RFC 7643 §2.4.
 func multiValuedAttribute(name, description string, value Type, types ...string) Attribute {
 	v := Attribute{Name: "value", Type: value, Description: "The value."}
 	if value == TypeReference {

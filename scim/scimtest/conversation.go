@@ -13,8 +13,7 @@ import (
 //go:embed testdata/*.json
 var embedded embed.FS
 
-// Conversation is one script: the steps of one identity provider against one
-// fresh, empty tenant.
+// Conversation is a script of the requests that one identity provider sends to a new, empty tenant.
 type Conversation struct {
 	ID       string   `json:"id"`
 	IdP      string   `json:"idp"`
@@ -26,8 +25,7 @@ type Conversation struct {
 	Steps    []Step   `json:"steps"`
 }
 
-// Step is one request and what is expected of its answer, or a set of steps
-// that are sent at the same time.
+// Step is a request together with its expected response, or a set of steps that run concurrently.
 type Step struct {
 	Name      string             `json:"name"`
 	Method    string             `json:"method"`
@@ -46,7 +44,7 @@ type Step struct {
 	Parallel  []Step             `json:"parallel"`
 }
 
-// Expect is what an answer must be.
+// Expect describes the expected response to a step.
 type Expect struct {
 	Status       Statuses                  `json:"status"`
 	Headers      map[string]map[string]any `json:"headers"`
@@ -55,10 +53,10 @@ type Expect struct {
 	JSON         []Assertion               `json:"json"`
 }
 
-// Statuses are the allowed status codes; a script may write one number.
+// Statuses lists the acceptable status codes. A script may give a single number instead of a list.
 type Statuses []int
 
-// UnmarshalJSON reads a number or a list of numbers.
+// UnmarshalJSON decodes a number or a list of numbers.
 func (s *Statuses) UnmarshalJSON(data []byte) error {
 	if len(data) > 0 && data[0] == '[' {
 		return json.Unmarshal(data, (*[]int)(s))
@@ -67,14 +65,15 @@ func (s *Statuses) UnmarshalJSON(data []byte) error {
 	return json.Unmarshal(data, &(*s)[0])
 }
 
-// Assertion is [path, operator, value]; absent needs no value.
+// Assertion is a check on a response body, written in a script as [path, operator, value]. The operator "absent" takes
+// no value.
 type Assertion struct {
 	Path     string
 	Operator string
 	Value    any
 }
 
-// UnmarshalJSON reads the list form.
+// UnmarshalJSON decodes an assertion from a JSON list.
 func (a *Assertion) UnmarshalJSON(data []byte) error {
 	var parts []any
 	if err := json.Unmarshal(data, &parts); err != nil {
@@ -95,13 +94,13 @@ func (a *Assertion) UnmarshalJSON(data []byte) error {
 	return nil
 }
 
-// Query is the parameters of a request in the order of the script.
+// Query lists the query parameters of a request, in the order in which the script gives them.
 type Query []Parameter
 
-// Parameter is one name and value of a Query.
+// Parameter is a query parameter.
 type Parameter struct{ Name, Value string }
 
-// UnmarshalJSON reads an object and keeps its order.
+// UnmarshalJSON decodes a JSON object, preserving the order of its keys.
 func (q *Query) UnmarshalJSON(data []byte) error {
 	d := json.NewDecoder(bytes.NewReader(data))
 	if _, err := d.Token(); err != nil {
@@ -121,13 +120,13 @@ func (q *Query) UnmarshalJSON(data []byte) error {
 	return nil
 }
 
-// Conversations returns the scripts that travel with the project, by file name.
+// Conversations returns the scripts that are embedded in this package, sorted by file name.
 func Conversations() ([]Conversation, error) {
 	return Load(embedded, "testdata")
 }
 
-// Load reads all scripts (*.json) of a directory, by file name. A key that the
-// format does not have is an error.
+// Load reads all scripts (*.json) in a directory, sorted by file name. It returns an error if a script has an unknown
+// key.
 func Load(fsys fs.FS, dir string) ([]Conversation, error) {
 	names, err := fs.Glob(fsys, path.Join(dir, "*.json"))
 	if err != nil {

@@ -1,8 +1,7 @@
-// Package scimtest replays scripted conversations between an identity provider
-// and a SCIM server, over HTTP, and reports where the server answered otherwise.
-// It never imports the product: any SCIM server with a base URL and a token can
-// be judged by it.
+// Package scimtest replays scripted conversations between an identity provider and a SCIM server over HTTP, and reports
+// every response that differs from the expected one. It does not import Domicile's SCIM implementation, so it can test
+// any SCIM server, given a base URL and a token.
 //
-// testdata/FORMAT.md is the specification of the scripts; [Conversations] are
-// those that travel with the project.
+// testdata/FORMAT.md specifies the script format. [Conversations] returns the scripts that are included in this
+// package.
 package scimtest

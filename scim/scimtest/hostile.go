@@ -5,12 +5,12 @@ import (
 	"strings"
 )
 
-// Input is one text that a server must refuse or bear, quickly and without much
-// memory. It is named for what is wrong with it.
+// Input is a test input that a server must reject or process quickly and with little memory. Name describes what is
+// unusual about it.
 type Input struct{ Name, Text string }
 
-// HostileFilters are attacks on a reader of filters on users: depth, length,
-// number of terms, broken quotes and brackets. All must be refused.
+// HostileFilters returns user filters that a parser must reject, such as filters that are too deep, too long, have too
+// many terms, or have unbalanced quotes or brackets.
 func HostileFilters() []Input {
 	return []Input{
 		{"10,000 terms", `title eq "a"` + strings.Repeat(` or title eq "a"`, 9_999)},
@@ -56,8 +56,7 @@ func HostileFilters() []Input {
 	}
 }
 
-// ExtremeFilters are filters that look bad and are none the less good: they
-// must be answered, quickly.
+// ExtremeFilters returns filters that look hostile but are valid. A server must evaluate them quickly.
 func ExtremeFilters() []Input {
 	return []Input{
 		{"a nested quantifier", `userName co "` + strings.Repeat("(a+)+", 1_000) + `$"`},
@@ -70,7 +69,7 @@ func ExtremeFilters() []Input {
 	}
 }
 
-// HostilePaths are paths of PATCH operations on users that must be refused.
+// HostilePaths returns paths that a server must reject in a PATCH operation on a user.
 func HostilePaths() []Input {
 	return []Input{
 		{"nothing but a bracket", `[`},
@@ -97,8 +96,8 @@ func HostilePaths() []Input {
 	}
 }
 
-// HostileJSON are bodies that are no JSON, or JSON that nobody means well with.
-// None of them is a resource, a PATCH document or a Bulk request.
+// HostileJSON returns request bodies that are invalid or malicious JSON. None of them is a valid resource, PATCH
+// document or bulk request.
 func HostileJSON() []Input {
 	return []Input{
 		{"nothing", ""},
@@ -148,8 +147,7 @@ func generateFields(n int) string {
 	return b.String() + `"z":0`
 }
 
-// FuzzSeeds returns the inputs that are small enough to be mutated: seeds for fuzz
-// targets.
+// FuzzSeeds returns the texts of the inputs that are small enough to be used as seeds for fuzz targets.
 func FuzzSeeds(inputs []Input) []string {
 	var texts []string
 	for _, in := range inputs {

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// evalPath evaluates the JSONPath subset of FORMAT.md: $, .key, ['any key'], [n],
-// [*] and [?key=value].
+// evalPath returns the nodes of document that a JSONPath expression selects. It supports the subset described in
+// FORMAT.md: $, .key, ['any key'], [n], [*] and [?key=value].
 func evalPath(document any, path string) ([]any, error) {
 	rest, ok := strings.CutPrefix(path, "$")
 	if !ok {
@@ -28,7 +28,7 @@ func evalPath(document any, path string) ([]any, error) {
 	return list, nil
 }
 
-// selector gives the nodes below a node.
+// selector returns the selected children of a node.
 type selector func(node any) []any
 
 func cutSelector(path string) (selector, string, error) {

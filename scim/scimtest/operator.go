@@ -9,8 +9,8 @@ import (
 	"unicode/utf8"
 )
 
-// operators tells of each operator of FORMAT.md whether it holds for the nodes
-// of a path.
+// operators returns the operators of FORMAT.md by name. Each reports whether its assertion is true for the nodes that a
+// path selected.
 func operators() map[string]func(list []any, want any) (bool, error) {
 	some := func(test func(node, want any) bool) func([]any, any) (bool, error) {
 		return func(list []any, want any) (bool, error) {
@@ -43,7 +43,8 @@ func operators() map[string]func(list []any, want any) (bool, error) {
 	}
 }
 
-// checkAssertion tells what is wrong with the nodes of a path, or "".
+// checkAssertion applies an operator to the nodes that path selected. It returns a failure message, or "" if the
+// assertion is true.
 func checkAssertion(path string, list []any, operator string, want any) string {
 	test, ok := operators()[operator]
 	if !ok {
@@ -113,8 +114,8 @@ func compare(node, want any, test func(a, b float64) bool) bool {
 	return ok1 && ok2 && test(a, b)
 }
 
-// hasValue reports whether a node is more than null or [], which mean the same as
-// absence (RFC 7643 §2.5).
+// hasValue reports whether a node is neither null nor [], both of which are equivalent to a missing attribute (RFC 7643
+// §2.5).
 func hasValue(node any) bool {
 	list, isList := node.([]any)
 	return node != nil && (!isList || len(list) > 0)
@@ -130,8 +131,8 @@ func length(node any) any {
 	return nil
 }
 
-// matches searches for a regular expression. Go's have no look-ahead; the one
-// form that scripts use, "no character starts this word", is done by hand.
+// matches reports whether any node matches the regular expression want. Go's regexp package does not support lookahead,
+// so the one form that the scripts use, ^((?!word).)+$ for "does not contain word", is implemented as a special case.
 func matches(list []any, want any) (bool, error) {
 	pattern, _ := want.(string)
 	if word, ok := strings.CutPrefix(pattern, "^((?!"); ok {

@@ -2,17 +2,17 @@ package scimtest
 
 import "strings"
 
-// Failure is one thing that a server answered otherwise than expected.
+// Failure describes one way in which a response differed from the expected one.
 type Failure struct {
 	Conversation string
 	Step         string
 	Text         string
-	// Response is what the server said, zero when there was no answer.
+	// Response summarizes the server's response. It is the zero value if there was none.
 	Response Response
 }
 
-// Response is an answer in short. ScimType and Detail are those of an error body
-// (RFC 7644 §3.12), empty for any other body.
+// Response is a summary of an HTTP response. ScimType and Detail are taken from a SCIM error body (RFC 7644 §3.12), and
+// are empty for any other body.
 type Response struct {
 	Status   int
 	ScimType string
@@ -21,23 +21,22 @@ type Response struct {
 
 func (f Failure) String() string { return f.Conversation + ", " + f.Step + ": " + f.Text }
 
-// Result is the outcome of one conversation. Steps is how many were played.
+// Result is the outcome of one conversation. Steps is the number of steps that were run.
 type Result struct {
 	ID       string
 	IdP      string
 	Steps    int
 	Failures []Failure
-	// Refusals are failures that were meant: see Report.Allow.
+	// Refusals lists the failures that were expected. See Report.Allow.
 	Refusals []Failure
-	// Skipped is the capability that the server lacks, if that kept the
-	// conversation from being replayed.
+	// Skipped names the capability that the server lacks, if the conversation was skipped for that reason.
 	Skipped string
 }
 
-// Passed tells that the conversation was replayed and nothing was wrong.
+// Passed reports whether the conversation ran without failures.
 func (r Result) Passed() bool { return r.Skipped == "" && len(r.Failures) == 0 }
 
-// countSteps counts the steps that a list of failures is about.
+// countSteps returns the number of distinct steps in a list of failures.
 func countSteps(failures []Failure) int {
 	names := make(map[string]bool, len(failures))
 	for _, f := range failures {
@@ -49,7 +48,7 @@ func countSteps(failures []Failure) int {
 // Report is the outcome of several conversations.
 type Report []Result
 
-// Failures returns what was wrong, in order.
+// Failures returns the failures of all conversations, in order.
 func (r Report) Failures() []Failure {
 	var all []Failure
 	for _, result := range r {
@@ -58,8 +57,8 @@ func (r Report) Failures() []Failure {
 	return all
 }
 
-// Allow moves the failures that were meant from Failures to Refusals: a strict
-// server refuses what a quirk would grant. meant tells which.
+// Allow moves the failures for which isExpected returns true from Failures to Refusals. For example, a strict server is
+// expected to reject requests that depend on a quirk.
 func (r Report) Allow(isExpected func(Failure) bool) {
 	for i := range r {
 		var kept []Failure
@@ -74,7 +73,7 @@ func (r Report) Allow(isExpected func(Failure) bool) {
 	}
 }
 
-// shorten cuts what a failure repeats of an answer.
+// shorten truncates s for use in a failure message.
 func shorten(s string) string {
 	const limit = 400
 	s = strings.ToValidUTF8(s, "\ufffd")

@@ -19,37 +19,35 @@ import (
 	"domicile/internal/pause"
 )
 
-// Tenant is one empty connection of a SCIM server: the base URL without a
-// trailing slash, such as https://host/scim/v2, and a bearer token.
+// Tenant is an empty tenant of a SCIM server. Base is its base URL without a trailing slash, such as
+// https://host/scim/v2, and Token is its bearer token.
 type Tenant struct {
 	Base  string
 	Token string
 }
 
-// TenantFactory makes a fresh, empty tenant with the profile "default", "entra" or
-// "strict".
+// TenantFactory creates an empty tenant with the profile "default", "entra" or "strict".
 type TenantFactory func(ctx context.Context, profile string) (Tenant, error)
 
-// Runner replays conversations. Tenant is required.
+// Runner replays conversations. The Tenant field is required.
 type Runner struct {
 	Tenant TenantFactory
-	// Client sends the requests; nil means one with a timeout of 30 seconds.
-	// Redirects are not followed in either case.
+	// Client sends the requests. If it is nil, a client with a 30-second timeout is used. Redirects are never followed.
 	Client *http.Client
-	// Unsupported names the capabilities that the server does not offer, such as
-	// "bulk". Conversations that require one are skipped.
+	// Unsupported lists the capabilities that the server does not support, such as "bulk". Conversations that require
+	// one of them are skipped.
 	Unsupported []string
-	// Profile, if set, is used in place of every conversation's own.
+	// Profile, if set, overrides the profile of every conversation.
 	Profile string
-	// CheckUnchanged makes it a failure that a request was refused and yet changed
-	// something: what /Users and /Groups list is read before and after.
+	// CheckUnchanged enables a check that rejected requests have no effect. The runner lists /Users and /Groups before
+	// and after such a request, and reports a failure if they differ.
 	CheckUnchanged bool
 }
 
-// maxResponseBytes bounds how much of an answer is read.
+// maxResponseBytes is the maximum number of bytes that are read from a response body.
 const maxResponseBytes = 16 << 20
 
-// Run replays one conversation on fresh tenants.
+// Run replays one conversation against newly created tenants.
 func (r *Runner) Run(ctx context.Context, c Conversation) Result {
 	result := Result{ID: c.ID, IdP: c.IdP}
 	for _, capability := range c.Requires {
@@ -83,8 +81,7 @@ func (r *Runner) Run(ctx context.Context, c Conversation) Result {
 	return result
 }
 
-// createTenants makes the tenants that the conversation needs: "a", and "b" if a step is
-// sent there.
+// createTenants creates the tenants that the conversation needs: always "a", and also "b" if any step uses it.
 func (r *Runner) createTenants(p *player, c Conversation) error {
 	profile := c.Profile
 	if r.Profile != "" {
@@ -124,7 +121,8 @@ func (r *Runner) RunAll(ctx context.Context, conversations []Conversation) Repor
 	return report
 }
 
-// The scripts only need names that differ; nothing secret is made of these.
+// randomHex returns n random bytes in hexadecimal. They are not cryptographically secure; the scripts only need
+// distinct names.
 func randomHex(n int) string {
 	b := make([]byte, n)
 	for i := range b {
@@ -140,7 +138,7 @@ func randomUUID() string {
 
 // player holds the state of one conversation.
 type player struct {
-	ctx     context.Context // of the one Run this player lives for
+	ctx     context.Context // context of the Run call that created the player
 	client  http.Client
 	vars    variables
 	tenants map[string]Tenant
@@ -154,7 +152,7 @@ type outcome struct {
 	response Response
 }
 
-// play performs a step, or all parallel ones of it.
+// play runs a step. If the step has parallel steps, it runs them concurrently.
 func (p *player) play(s Step) []outcome {
 	if len(s.Parallel) == 0 {
 		return []outcome{p.playSingle(s)}
@@ -171,7 +169,7 @@ func (p *player) play(s Step) []outcome {
 	return outcomes
 }
 
-// exchange sends one request and returns what is wrong with the answer.
+// exchange sends the request of a step and checks the response.
 func (p *player) exchange(s Step) outcome {
 	failure := func(text string) outcome { return outcome{name: s.Name, failures: []string{text}} }
 	if err := pause.For(p.ctx, time.Duration(s.SleepMs)*time.Millisecond); err != nil && s.SleepMs > 0 {
@@ -214,7 +212,7 @@ func (p *player) buildRequest(s Step) (*http.Request, error) {
 	h := request.Header
 	h.Set("Authorization", "Bearer "+t.Token)
 	h.Set("Accept", "application/scim+json")
-	h.Set("User-Agent", "") // none, unless the script names one
+	h.Set("User-Agent", "") // send no User-Agent unless the script sets one
 	if has {
 		h.Set("Content-Type", "application/scim+json; charset=utf-8")
 	}
@@ -288,7 +286,8 @@ func (p *player) buildBody(s Step) (body []byte, has bool, err error) {
 	return body, true, nil
 }
 
-// checkResponse compares an answer with what is expected, then captures.
+// checkResponse compares a response with the step's expectations, captures variables from it, and returns the failure
+// messages.
 func (p *player) checkResponse(s Step, response *http.Response, body []byte) []string {
 	status := response.StatusCode
 	if !slices.Contains(s.Expect.Status, status) {

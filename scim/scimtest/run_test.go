@@ -13,8 +13,8 @@ import (
 	"testing"
 )
 
-// newEchoServer answers with what it was sent, under the headers and status that the
-// query asks for.
+// newEchoServer starts a server that responds with a JSON description of the request. A few special paths return an
+// empty response, a redirect or plain text instead.
 func newEchoServer(t *testing.T) *httptest.Server {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, err := io.ReadAll(r.Body)
@@ -51,7 +51,7 @@ func newEchoServer(t *testing.T) *httptest.Server {
 	return server
 }
 
-// newTestRunner returns tenants /a and /b of the echo server, by turns.
+// newTestRunner returns a Runner whose tenants alternate between the paths /a and /b of an echo server.
 func newTestRunner(t *testing.T) *Runner {
 	server := newEchoServer(t)
 	var created atomic.Int32
@@ -188,7 +188,8 @@ func TestRun_unreachable(t *testing.T) {
 	}
 }
 
-// A server that refuses a write and keeps half of it is found out, and so is one that cannot be listed.
+// With CheckUnchanged, a run fails if the server rejects a write but still applies it, or if its resources cannot be
+// listed.
 func TestRun_detectsChangeByRejectedRequest(t *testing.T) {
 	wrote := false
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -10,20 +10,21 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Seeds are what identity providers say, sorted by what it is: a corpus for fuzz
-// targets. Each text occurs once.
+// Seeds is a corpus for fuzz targets. It contains the inputs that identity providers send, grouped by kind and without
+// duplicates.
 type Seeds struct {
 	Filters  []string
-	Paths    []string // of PATCH operations
+	Paths    []string // paths of PATCH operations
 	Patches  []string // PATCH documents
-	Users    []string // bodies of POST and PUT
+	Users    []string // bodies of POST and PUT requests
 	Groups   []string
 	Bulks    []string
-	Searches []string // bodies of .search
+	Searches []string // bodies of .search requests
 	Queries  []string // query strings, still escaped
 }
 
-// ReadSeeds collects the texts of conversations. Variables stand as plain words.
+// ReadSeeds collects the request inputs of the conversations. Each variable reference is replaced by the variable's
+// name.
 func ReadSeeds(conversations []Conversation) Seeds {
 	var s Seeds
 	for _, c := range conversations {
@@ -60,7 +61,7 @@ func (s *Seeds) addQuery(step Step) {
 	}
 }
 
-// bodyText is the body of a step as it is written in the script.
+// bodyText returns the body of the step as written in the script, with each variable reference replaced by its name.
 func (step Step) bodyText() string {
 	if step.RawBody != nil {
 		return stripVariables(*step.RawBody)
@@ -87,7 +88,7 @@ func (s *Seeds) addBody(step Step, body string) {
 func (s *Seeds) addPaths(body string) {
 	var document struct{ Operations []struct{ Path string } }
 	if json.Unmarshal([]byte(body), &document) != nil {
-		return // a script may send what is no document
+		return // scripts may send invalid PATCH bodies on purpose
 	}
 	for _, operation := range document.Operations {
 		if operation.Path != "" {
@@ -96,10 +97,10 @@ func (s *Seeds) addPaths(body string) {
 	}
 }
 
-// stripVariables replaces every variable by its name.
+// stripVariables replaces each ${name} in text with name.
 func stripVariables(text string) string { return variablePattern.ReplaceAllString(text, "$1") }
 
-// Corpus returns the seeds of the conversations that travel with the project.
+// Corpus returns the seeds from the conversations that are embedded in this package.
 func Corpus(t testing.TB) Seeds {
 	t.Helper()
 	conversations, err := Conversations()
@@ -109,11 +110,13 @@ func Corpus(t testing.TB) Seeds {
 	return ReadSeeds(conversations)
 }
 
-// cpuTimeLimit is far more than any input of a legal size may take.
+// cpuTimeLimit is far more CPU time than any input within the size limits should need.
 const cpuTimeLimit = 5 * time.Second
 
-// LimitCPUTime fails a test if the process works for more than a few seconds until the function that it returns is called:
-// defer scimtest.LimitCPUTime(t, input)(). How long others keep the processors does not count.
+// LimitCPUTime fails the test if the process uses more than cpuTimeLimit of CPU time before the returned function is
+// called. It measures CPU time so that load from other processes does not affect the result. Use it like this:
+//
+//	defer scimtest.LimitCPUTime(t, input)()
 func LimitCPUTime(t testing.TB, input string) func() {
 	t.Helper()
 	start := cpuTime(t)
@@ -125,7 +128,7 @@ func LimitCPUTime(t testing.TB, input string) func() {
 	}
 }
 
-// cpuTime returns how long this process has had a processor.
+// cpuTime returns the user and system CPU time that this process has used.
 func cpuTime(t testing.TB) time.Duration {
 	t.Helper()
 	var usage unix.Rusage

@@ -9,10 +9,10 @@ import (
 	"slices"
 )
 
-// errorURN is the schema of an error body (RFC 7644 §3.12).
+// errorURN is the schema URN of a SCIM error response (RFC 7644 §3.12).
 const errorURN = "urn:ietf:params:scim:api:messages:2.0:Error"
 
-// summarizeResponse puts an answer in short.
+// summarizeResponse returns the status of a response and, if the body is a SCIM error, its scimType and detail.
 func summarizeResponse(status int, body []byte) Response {
 	var scimErr struct {
 		Schemas  []string
@@ -25,8 +25,8 @@ func summarizeResponse(status int, body []byte) Response {
 	return Response{Status: status, ScimType: scimErr.ScimType, Detail: scimErr.Detail}
 }
 
-// playSingle performs a step while nothing else goes on, so that it can be told
-// whether a refused request changed something all the same.
+// playSingle runs a step that has no concurrent steps. If checkUnchanged is set, it also verifies that a rejected
+// request did not change the tenant's data.
 func (p *player) playSingle(s Step) outcome {
 	if !p.checkUnchanged || s.Method == http.MethodGet {
 		return p.exchange(s)
@@ -48,7 +48,7 @@ func (p *player) playSingle(s Step) outcome {
 	return out
 }
 
-// readState is everything that a tenant's token can see.
+// readState returns the concatenated responses of the tenant's /Users and /Groups endpoints.
 func (p *player) readState(tenant string) (string, error) {
 	t := p.tenants[cmp.Or(tenant, "a")]
 	state := ""

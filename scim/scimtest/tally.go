@@ -9,9 +9,8 @@ import (
 	"text/tabwriter"
 )
 
-// Count is how the conversations of one identity provider, or about one section
-// of an RFC, went. A conversation that was refused as it should be is neither
-// passed nor failed.
+// Count summarizes the results of the conversations for one identity provider or one RFC section. A conversation whose
+// only failures were expected counts as refused, not as passed or failed.
 type Count struct {
 	Name    string
 	Passed  int
@@ -19,7 +18,7 @@ type Count struct {
 	Failed  int
 	Skipped int
 
-	Steps        int // played
+	Steps        int // number of steps run
 	StepsRefused int
 	StepsFailed  int
 }
@@ -40,15 +39,15 @@ func (c *Count) add(r Result) {
 	}
 }
 
-// Tally is one Count for each name, by name.
+// Tally is a list of counts, sorted by name.
 type Tally []Count
 
-// Tally counts a report by identity provider.
+// Tally counts the results by identity provider.
 func (r Report) Tally() Tally {
 	return r.TallyBy(func(result Result) []string { return []string{result.IdP} })
 }
 
-// TallyBy counts a report by the names that a result counts for.
+// TallyBy counts each result under every name that the names function returns for it.
 func (r Report) TallyBy(names func(Result) []string) Tally {
 	counts := make(map[string]*Count)
 	for _, result := range r {
@@ -66,7 +65,7 @@ func (r Report) TallyBy(names func(Result) []string) Tally {
 	return tally
 }
 
-// compareNatural orders names with numbers in them as people do: 3.4.2 before 3.12.
+// compareNatural compares two strings, treating sequences of digits as numbers, so that 3.4.2 sorts before 3.12.
 func compareNatural(a, b string) int {
 	for a != "" && b != "" {
 		x, restA := cutSortKey(a)
@@ -79,8 +78,8 @@ func compareNatural(a, b string) int {
 	return strings.Compare(a, b)
 }
 
-// cutSortKey cuts a run of digits, padded so that it compares as a number, or one
-// other byte off a text.
+// cutSortKey splits off the first byte of s or, if s starts with a digit, the whole leading number. The number is
+// padded with zeros so that it sorts correctly as a string.
 func cutSortKey(s string) (part, rest string) {
 	n := 0
 	for n < len(s) && '0' <= s[n] && s[n] <= '9' {
@@ -102,14 +101,14 @@ func (t Tally) Print(w io.Writer) error {
 	return table.Flush()
 }
 
-// Column is the tally of one run in a table of several.
+// Column is the tally of one run, for use with PrintTable.
 type Column struct {
-	Run   string // what the run is called
+	Run   string // name of the run
 	Tally Tally
 }
 
-// PrintTable writes several runs side by side, a row for each name in the order
-// of the tallies: conversations and steps, each as passed, refused, FAILED.
+// PrintTable writes the tallies of several runs side by side, with one row per name in order of first appearance. For
+// each run, it shows how many conversations and steps passed, were refused or failed.
 func PrintTable(w io.Writer, title string, columns ...Column) error {
 	var names []string
 	rows := make(map[string][]string)
@@ -139,7 +138,7 @@ func (c Count) formatCells() string {
 		formatCounts(c.Steps-c.StepsRefused-c.StepsFailed, c.StepsRefused, c.StepsFailed, 0)
 }
 
-// formatCounts writes the counts that are not zero: 7 passed, 1 refused.
+// formatCounts formats the nonzero counts, as in "7 passed, 1 refused".
 func formatCounts(passed, refused, failed, skipped int) string {
 	var parts []string
 	for _, count := range []struct {

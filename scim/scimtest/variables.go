@@ -9,7 +9,7 @@ import (
 
 var variablePattern = regexp.MustCompile(`\$\{([^}]*)\}`)
 
-// variables are what ${name} stands for. Parallel steps share them.
+// variables holds the values of the ${name} references in a script. It is safe for concurrent use by parallel steps.
 type variables struct {
 	mu     sync.Mutex
 	values map[string]any
@@ -31,7 +31,7 @@ func (v *variables) get(name string) (any, error) {
 	return value, nil
 }
 
-// expandString replaces the variables in a text.
+// expandString replaces the variable references in s and returns the result as a string.
 func (v *variables) expandString(s string) (string, error) {
 	value, err := v.expand(s)
 	if err != nil {
@@ -40,7 +40,7 @@ func (v *variables) expandString(s string) (string, error) {
 	return formatValue(value), nil
 }
 
-// formatValue writes a JSON value as text; numbers as they are commonly written.
+// formatValue formats a JSON value as a string. Numbers are written without an exponent.
 func formatValue(value any) string {
 	if number, ok := value.(float64); ok {
 		return strconv.FormatFloat(number, 'f', -1, 64)
@@ -48,8 +48,8 @@ func formatValue(value any) string {
 	return fmt.Sprint(value)
 }
 
-// expand replaces the variables in a text. A text that is nothing but one
-// variable takes its type.
+// expand replaces the variable references in s. If s consists of a single reference, the result has the type of that
+// variable.
 func (v *variables) expand(s string) (any, error) {
 	if match := variablePattern.FindStringSubmatchIndex(s); match != nil && match[0] == 0 && match[1] == len(s) {
 		return v.get(s[match[2]:match[3]])
@@ -65,7 +65,7 @@ func (v *variables) expand(s string) (any, error) {
 	return out, firstErr
 }
 
-// expandJSON replaces the variables in all texts of a JSON value, keys included.
+// expandJSON replaces the variable references in all strings of a JSON value, including object keys.
 func (v *variables) expandJSON(value any) (any, error) {
 	switch value := value.(type) {
 	case string:

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// URNs of RFC 7643 and RFC 7644.
+// Schema URNs from RFC 7643 and RFC 7644.
 const (
 	userSchema       = "urn:ietf:params:scim:schemas:core:2.0:User"
 	groupSchema      = "urn:ietf:params:scim:schemas:core:2.0:Group"
@@ -13,28 +13,29 @@ const (
 	patchOpSchema    = "urn:ietf:params:scim:api:messages:2.0:PatchOp"
 )
 
-// resource is a SCIM resource, or a part of one, as JSON has it.
+// resource is a SCIM resource, or part of one, as a decoded JSON object.
 type resource = map[string]any
 
-// stringAttr returns an attribute of a resource that is a string, or nothing.
+// stringAttr returns the named attribute of r, or "" if it is missing or not a string.
 func stringAttr(r resource, name string) string {
 	s, _ := r[name].(string)
 	return s
 }
 
-// attribute is one line of a provider's attribute mapping: where a value of a person stands in a SCIM user.
+// attribute is one entry in an IdP's attribute mapping. It maps a field of a Person to an attribute of a SCIM user.
 type attribute struct {
-	schema    string // URN of the extension, empty in the core
+	schema    string // extension URN; empty for the core schema
 	name      string
-	valueType string // of a plural attribute: the type of the value that is meant
+	valueType string // for a multi-valued attribute, the type of the value, such as "work"
 	subAttr   string
 	valueOf   func(*Person) string
 }
 
-// values are what a mapping makes of one person, by the paths of the attributes. Attributes without a value are not in it.
+// values holds the mapped attributes of one person, keyed by attribute path. Empty attributes are omitted.
 type values map[string]string
 
-// path is the attribute as a PATCH names it, which filters the values of a plural attribute.
+// path returns the attribute's path as used in a PATCH operation. For a multi-valued attribute, the path includes a
+// filter on the type.
 func (a *attribute) path() string {
 	path := a.name
 	if a.schema != "" {
@@ -49,10 +50,10 @@ func (a *attribute) path() string {
 	return path
 }
 
-// isActive reports whether this is the one attribute that is a boolean.
+// isActive reports whether a is the "active" attribute, the only boolean in any mapping.
 func (a *attribute) isActive() bool { return a.name == "active" }
 
-// set writes a value into a resource.
+// set stores value in r at the attribute's location.
 func (a *attribute) set(r resource, value any) {
 	if a.schema != "" {
 		r = ensureObject(r, a.schema)
@@ -81,7 +82,7 @@ func ensureObject(r resource, name string) resource {
 	return inner
 }
 
-// get reads the value from a resource that a server sent; empty when there is none.
+// get returns the attribute's value in a resource from the server, or "" if it has none.
 func (a *attribute) get(r resource) string {
 	if a.schema != "" {
 		r, _ = r[a.schema].(resource)
@@ -106,7 +107,7 @@ func (a *attribute) get(r resource) string {
 	return stringAttr(r, a.name)
 }
 
-// The mappings are put together from these lists.
+// identityAttrs returns the attributes that are part of every IdP's mapping.
 func identityAttrs() []attribute {
 	return []attribute{
 		{name: "userName", valueOf: func(p *Person) string { return p.UserName }},
@@ -118,7 +119,7 @@ func identityAttrs() []attribute {
 	}
 }
 
-// emailAttr is the address under a label; it is always the primary one.
+// emailAttr returns the attribute for the primary email address, with the given type.
 func emailAttr(valueType string) attribute {
 	return attribute{name: "emails", valueType: valueType, subAttr: "value", valueOf: func(p *Person) string { return p.UserName }}
 }
@@ -150,7 +151,7 @@ func managerAttr() attribute {
 	return attribute{schema: enterpriseSchema, name: "manager", subAttr: "value", valueOf: func(p *Person) string { return p.managerID }}
 }
 
-// personValues returns the values of a person.
+// personValues returns the values that the mapping produces for p.
 func personValues(mapping []attribute, p *Person) values {
 	v := make(values, len(mapping))
 	for i := range mapping {
@@ -161,7 +162,7 @@ func personValues(mapping []attribute, p *Person) values {
 	return v
 }
 
-// resourceValues returns the values that a server shows.
+// resourceValues extracts the mapped values from a resource that the server returned.
 func resourceValues(mapping []attribute, r resource) values {
 	v := make(values, len(mapping))
 	for i := range mapping {
@@ -172,7 +173,7 @@ func resourceValues(mapping []attribute, r resource) values {
 	return v
 }
 
-// changedAttrs returns the lines of the mapping whose values differ.
+// changedAttrs returns the mapped attributes whose values differ between after and before.
 func changedAttrs(mapping []attribute, after, before values) []attribute {
 	var attrs []attribute
 	for _, a := range mapping {

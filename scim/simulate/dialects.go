@@ -6,25 +6,25 @@ import (
 	"time"
 )
 
-// Dialect is an identity provider's way of speaking SCIM.
+// Dialect describes how an identity provider uses SCIM.
 type Dialect struct {
-	Name   string // for the command line
-	Title  string // what its makers call it
-	Quirks string // what it is known for among those who write servers
-	// Concurrency is how many requests it has under way. No provider documents a number; these are what the shape of its
-	// traffic suggests.
+	Name   string // name on the command line
+	Title  string // product name
+	Quirks string // notable behavior that SCIM servers have to handle
+	// Concurrency is the number of requests in flight. No IdP documents this number, so the values are estimates based
+	// on their traffic patterns.
 	Concurrency int
 
 	httpBehavior   httpBehavior
 	connectionTest func(domain string) []probeStep
 	users          userBehavior
-	groups         *groupBehavior // nil: users only
+	groups         *groupBehavior // nil if the IdP provisions only users
 }
 
-// SupportsGroups reports whether the provider pushes groups at all.
+// SupportsGroups reports whether the IdP provisions groups.
 func (d *Dialect) SupportsGroups() bool { return d.groups != nil }
 
-// FindDialect returns the dialect of a name.
+// FindDialect returns the dialect with the given name.
 func FindDialect(name string) (Dialect, bool) {
 	all := Dialects()
 	i := slices.IndexFunc(all, func(d Dialect) bool { return d.Name == name })
@@ -34,7 +34,7 @@ func FindDialect(name string) (Dialect, bool) {
 	return all[i], true
 }
 
-// Dialects is the table of all identity providers, the most used first.
+// Dialects returns all supported dialects, starting with the most widely used.
 func Dialects() []Dialect {
 	return []Dialect{
 		entra(), entraCompliant(), okta(), oktaWizard(), oneLogin(), jumpCloud(), google(), keycloak(), authentik(), auth0(),
@@ -48,14 +48,14 @@ const (
 	charsetUTF8 = "; charset=utf-8"
 )
 
-// defaultHTTPBehavior is the behavior of providers that do not document their timeouts and retries.
+// defaultHTTPBehavior returns the behavior that is assumed for IdPs that do not document their timeouts and retries.
 func defaultHTTPBehavior(userAgent string) httpBehavior {
 	return httpBehavior{
 		userAgent: userAgent, accept: mediaSCIM, contentType: mediaSCIM, timeout: 30 * time.Second, maxAttempts: 4, retryDelay: 500 * time.Millisecond,
 	}
 }
 
-// External ids, by seed and key. Groups have negative keys.
+// guidExternalID derives an external ID in GUID format from the seed and a key. Groups have negative keys.
 func guidExternalID(seed uint64, key int) string {
 	d := newRNG(seed, uint64(key))
 	high, low := d.next(), d.next()

@@ -1,9 +1,10 @@
 package simulate
 
-// rng is a stream of numbers that depends on nothing but its seed (SplitMix64), so that a run can be repeated.
+// rng is a SplitMix64 pseudorandom number generator. Its output depends only on the seed, so that runs are
+// reproducible.
 type rng uint64
 
-// newRNG starts the stream of a seed for one purpose; streams of different purposes have nothing to do with each other.
+// newRNG returns a generator for the given seed and purpose. Generators for different purposes are independent.
 func newRNG(seed uint64, purpose ...uint64) *rng {
 	d := rng(seed)
 	for _, p := range purpose {
@@ -20,13 +21,13 @@ func (d *rng) next() uint64 {
 	return z ^ z>>31
 }
 
-// intN returns a number from 0 to n-1.
+// intN returns a random number from 0 to n-1.
 func (d *rng) intN(n int) int { return int(d.next() % uint64(n)) }
 
-// pick returns one of the choices.
+// pick returns a random element of choices.
 func pick[T any](d *rng, choices []T) T { return choices[d.intN(len(choices))] }
 
-// sample takes up to n of the candidates, in random order, and leaves the rest.
+// sample returns up to n randomly chosen candidates, in random order, and the remaining candidates.
 func sample(d *rng, candidates []int, n int) (picked, rest []int) {
 	rest = append([]int{}, candidates...)
 	n = min(n, len(rest))

@@ -1,14 +1,13 @@
-// Package simulate is a SCIM 2.0 client that behaves like a chosen identity provider: it provisions a made-up directory the
-// way that provider does, with its request shapes, headers, look-ups, retries and back-off, and proves that the server ends
-// up with exactly that directory. It never reads, changes or deletes what is not of its own made-up directory, and it knows
-// nothing of the server but its SCIM base URL and a token.
+// Package simulate is a SCIM 2.0 client that imitates an identity provider (IdP). It provisions a generated directory
+// with that IdP's request formats, headers, lookups, retries and backoff, and then verifies that the server holds
+// exactly that directory. It never changes or deletes resources outside the generated directory, and needs only the
+// server's SCIM base URL and a token.
 //
-// A run walks through three kinds of things, a file each:
+// The main parts are:
 //
-//   - roster.go makes up people and teams, and what happens to them between two cycles: pure and deterministic by seed;
-//   - dialects.go is the table of identity providers: data and pure makers of requests (users.go, groups.go, probe.go);
-//   - session.go brings the server from what the provider believes is there to what should be there, over wire.go, which
-//     sends, waits, repeats and counts.
-//
-// verify.go then reads everything back and compares.
+//   - roster.go generates people and teams, and the changes between sync cycles. The result depends only on the seed.
+//   - dialects.go describes each IdP, using the pure request builders in users.go, groups.go and probe.go.
+//   - session.go, sync_users.go and sync_groups.go bring the server from its last known state to the desired state.
+//   - client.go sends, retries and counts the requests.
+//   - verify.go reads everything back and compares it with the roster.
 package simulate

@@ -5,29 +5,29 @@ import (
 	"slices"
 )
 
-// groupBehavior are how a provider handles groups.
+// groupBehavior describes how an IdP provisions groups.
 type groupBehavior struct {
 	find               lookup
 	create             func(groupState) request
-	createsWithMembers bool // a new group has its members from the start
-	readsFirst         bool // the group is read before it is changed
+	createsWithMembers bool // the create request includes the members
+	readsFirst         bool // the group is read before each update
 	readQuery          []parameter
 	update             func(groupChange) []request
-	batchSize          int  // members in one request; 0: as many operations as the server takes in a Bulk
-	requestPerMember   bool // in incremental cycles each membership is a request of its own, all at once
-	listsAll           bool // every cycle begins with a walk through all groups
+	batchSize          int  // members per request; if 0, the server's bulk.maxOperations is used
+	requestPerMember   bool // incremental cycles send one concurrent request per membership change
+	listsAll           bool // each cycle starts by listing all groups
 }
 
-// memberRef is a user as a group's member.
+// memberRef identifies a user who is a member of a group.
 type memberRef struct{ id, name string }
 
-// groupState is a group as a provider wants it.
+// groupState is the desired state of a group.
 type groupState struct {
 	name, externalID string
 	members          []memberRef
 }
 
-// groupChange is a group that has to be brought from what the provider believes to what it wants.
+// groupChange describes an update of a group from its last known state to the desired state.
 type groupChange struct {
 	groupState
 	id             string
@@ -59,7 +59,7 @@ func membersWithDisplay(refs []memberRef) []member {
 	return members
 }
 
-// membersWithRef refers to members by addresses relative to the base URL.
+// membersWithRef returns members whose $ref is a URL relative to the base URL.
 func membersWithRef(refs []memberRef) []member {
 	members := []member{}
 	for _, r := range refs {
@@ -97,7 +97,7 @@ func createGroupWithMemberRefs(g groupState) request {
 	return newPost(groupsPath, withGroupSchema(resource{"displayName": g.name, "externalId": g.externalID, "members": membersWithRef(g.members)}))
 }
 
-// entraMember is a member as Entra has it, with a reference that is null.
+// entraMember is a group member as Entra sends it, with a null $ref.
 type entraMember struct {
 	Ref   *string `json:"$ref"`
 	Value string  `json:"value"`
@@ -111,7 +111,8 @@ func entraMembers(refs []memberRef) []entraMember {
 	return members
 }
 
-// updateEntraGroup changes name and members by separate requests; it removes members by a list of values, which clears nothing.
+// updateEntraGroup changes the name and the members in separate requests. It removes members by listing them in the
+// value of a Remove operation, which must not clear the other members.
 func updateEntraGroup(c groupChange) []request {
 	var requests []request
 	if c.renamed {
@@ -137,7 +138,8 @@ func updateEntraCompliantGroup(c groupChange) []request {
 	return append(requests, removeMembersByFilter(&c, "remove", nil)...)
 }
 
-// removeMembersByFilter removes members by filtered paths, after what else is to be done in the first request.
+// removeMembersByFilter returns requests that remove members by filtered paths. The operations in before go at the
+// start of the first request, and are sent even if there are no members to remove.
 func removeMembersByFilter(c *groupChange, op string, before []operation) []request {
 	var requests []request
 	for batch := range slices.Chunk(c.removed, c.batchSize) {
@@ -154,7 +156,8 @@ func removeMembersByFilter(c *groupChange, op string, before []operation) []requ
 	return requests
 }
 
-// updateOktaGroup is Group Push: the name goes along with every change, removals by filter and additions in one request.
+// updateOktaGroup imitates Okta's Group Push. Every update starts with the group's name. Members are removed by
+// filtered paths and then added in separate requests.
 func updateOktaGroup(c groupChange) []request {
 	name := []operation{{Op: "replace", Value: resource{"id": c.id, "displayName": c.name}}}
 	requests := removeMembersByFilter(&c, "remove", name)
@@ -165,7 +168,7 @@ func updateOktaGroup(c groupChange) []request {
 	return requests
 }
 
-// updateOneLoginGroup adds and removes in lower case; a new name is an operation of its own.
+// updateOneLoginGroup adds and removes members with lowercase operations, and renames the group in a separate request.
 func updateOneLoginGroup(c groupChange) []request {
 	requests := renameGroup(&c)
 	for batch := range slices.Chunk(c.added, c.batchSize) {
@@ -174,7 +177,7 @@ func updateOneLoginGroup(c groupChange) []request {
 	return append(requests, removeMembersByFilter(&c, "remove", nil)...)
 }
 
-// updateJumpCloudGroup adds people who are in already once more, and removes by a list of values.
+// updateJumpCloudGroup adds an existing member again along with the new ones, and removes members by a list of values.
 func updateJumpCloudGroup(c groupChange) []request {
 	requests := renameGroup(&c)
 	toAdd := c.added
@@ -197,7 +200,7 @@ func renameGroup(c *groupChange) []request {
 	return []request{newPatch(c.path(), operation{"replace", "displayName", c.name})}
 }
 
-// updateAuthentikGroup has an operation for every member.
+// updateAuthentikGroup sends a separate operation for each added or removed member.
 func updateAuthentikGroup(c groupChange) []request {
 	var requests []request
 	if c.renamed {
@@ -217,7 +220,7 @@ func updateAuthentikGroup(c groupChange) []request {
 	return requests
 }
 
-// updateKeycloakGroup replaces the members as a whole, and empties a group by removing them with a value of null.
+// updateKeycloakGroup replaces the whole member list. To empty a group, it sends a remove operation with a null value.
 func updateKeycloakGroup(c groupChange) []request {
 	requests := renameGroup(&c)
 	switch {
@@ -229,7 +232,7 @@ func updateKeycloakGroup(c groupChange) []request {
 	return requests
 }
 
-// replaceGroup sends the whole group.
+// replaceGroup sends the whole group in a PUT request.
 func replaceGroup(c groupChange) []request {
 	group := withGroupSchema(resource{"id": c.id, "displayName": c.name, "members": membersWithDisplay(c.members)})
 	if c.externalID != "" {

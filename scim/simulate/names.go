@@ -1,7 +1,7 @@
 package simulate
 
-// Names of people are as the world has them: accents, apostrophes, hyphens, blanks, other scripts. After a slash stands
-// the part of the user name, where it is not simply the name in lower case.
+// The names are realistic and include accents, apostrophes, hyphens, spaces and non-Latin scripts. The part after a
+// slash is the form to use in user names. Without a slash, the lowercased name is used.
 var (
 	givenNames = []string{
 		"Ada", "Amélie/amelie", "Anne-Marie", "Björn/bjorn", "Chidi", "Dana", "Emre", "Fatima", "Giulia", "Håkon/hakon",

@@ -6,7 +6,8 @@ import (
 	"maps"
 )
 
-// userTasks are the users that are not as they should be. Their managers come in a second pass, when all users have ids.
+// userTasks returns a task for each user who must be created or updated. Managers are set in a second pass, with
+// withManager true, once all users have IDs.
 func (s *session) userTasks(withManager bool) []task {
 	var tasks []task
 	for key := range s.roster.People {
@@ -19,8 +20,8 @@ func (s *session) userTasks(withManager bool) []task {
 	return tasks
 }
 
-// desiredValues is what the provider wants to see of a person. Without the manager, whose user another task may be making, it wants
-// what is there.
+// desiredValues returns the attribute values that a person's user should have. If withManager is false, the current
+// manager is kept, because another task may still be creating the new manager's user.
 func (s *session) desiredValues(key int, withManager bool) values {
 	p := s.roster.People[key]
 	switch attr := managerAttr(); {
@@ -32,7 +33,7 @@ func (s *session) desiredValues(key int, withManager bool) values {
 	return personValues(s.Dialect.users.mapping, &p)
 }
 
-// syncUser makes, finds or changes one user.
+// syncUser creates or links one user if necessary, and then updates any attributes that differ.
 func (s *session) syncUser(ctx context.Context, key int, withManager bool) error {
 	h, k, name := &s.Dialect.users, &s.people[key], s.roster.People[key].UserName
 	if k.id == "" {
@@ -70,7 +71,7 @@ func (s *session) syncUser(ctx context.Context, key int, withManager bool) error
 	return nil
 }
 
-// lookupKey is the value by which the provider finds a person again.
+// lookupKey returns the value that the IdP uses to look up a person's user.
 func (s *session) lookupKey(p *Person) string {
 	if s.Dialect.users.find.attr == "externalId" {
 		return p.ExternalID
@@ -78,7 +79,7 @@ func (s *session) lookupKey(p *Person) string {
 	return p.UserName
 }
 
-// createUser makes a user, or links one that is there. What is there is brought up to date by who calls.
+// createUser creates a user, or links to an existing one. The caller is responsible for updating an existing user.
 func (s *session) createUser(ctx context.Context, key int) error {
 	h, p, k := &s.Dialect.users, &s.roster.People[key], &s.people[key]
 	want := s.desiredValues(key, false)
@@ -102,20 +103,21 @@ func (s *session) createUser(ctx context.Context, key int) error {
 	return nil
 }
 
-// reportMismatches notes every attribute that is not as it should be.
+// reportMismatches records a difference for each attribute whose value in got differs from want. source describes where
+// got was read.
 func (s *session) reportMismatches(object, source string, want, got values) {
 	for _, a := range changedAttrs(s.Dialect.users.mapping, want, got) {
 		s.findings.add(KindMismatch, object, a.path()+" is "+quote(got[a.path()])+" in "+source+", not "+quote(want[a.path()]))
 	}
 }
 
-// refreshUser reads a user as the provider does before it changes it, and believes what it sees; but what it was sure of must be
-// what it sees.
+// refreshUser reads a user, as the IdP does before an update, and stores the result as the known state. If the previous
+// state was confirmed, any mismatch is recorded as a difference.
 func (s *session) refreshUser(ctx context.Context, key int) (missing bool, err error) {
 	h, p, k := &s.Dialect.users, &s.roster.People[key], &s.people[key]
 	var r resource
 	if h.read == readsByLookup {
-		// The name that this goes by may be about to change, the external id never does.
+		// The user name may be about to change, but the external ID never does.
 		r, err = s.findResource(ctx, &createSpec{path: usersPath, find: &h.find, key: s.lookupKey(p)})
 		missing = err == nil && r == nil
 	} else {
@@ -132,7 +134,7 @@ func (s *session) refreshUser(ctx context.Context, key int) (missing bool, err e
 	return false, nil
 }
 
-// getIfExists reads one resource that may be gone.
+// getIfExists reads one resource. A 404 response sets missing and is not an error.
 func (s *session) getIfExists(ctx context.Context, r request) (_ resource, missing bool, err error) {
 	resp, err := s.client.send(ctx, r)
 	switch {
@@ -147,7 +149,7 @@ func (s *session) getIfExists(ctx context.Context, r request) (_ resource, missi
 	return body, false, err
 }
 
-// deletionTasks are the users who are to be deleted.
+// deletionTasks returns a task for each user who must be deleted.
 func (s *session) deletionTasks() []task {
 	var tasks []task
 	for key := range s.roster.People {
@@ -157,7 +159,7 @@ func (s *session) deletionTasks() []task {
 		}
 		tasks = append(tasks, task{p.UserName, func(ctx context.Context) error { return s.deleteUser(ctx, key) }})
 	}
-	// Who is deleted is out of all groups, without another word.
+	// Deleting a user implicitly removes the user from all groups.
 	for key := range s.teams {
 		maps.DeleteFunc(s.teams[key].members, func(m int, _ bool) bool { return s.roster.People[m].Deleted })
 	}

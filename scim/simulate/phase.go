@@ -9,30 +9,31 @@ import (
 	"domicile/internal/pause"
 )
 
-// task brings one object up to date. It can be done again after it failed.
+// task brings one user or group up to date. It can be retried after a failure.
 type task struct {
 	object string
 	run    func(context.Context) error
 }
 
-// permanentError is an error that no further try will change: it becomes a difference.
+// permanentError is an error that retrying will not fix. It is reported as a Difference.
 type permanentError struct{ kind, detail string }
 
 func (r *permanentError) Error() string { return r.kind + ": " + r.detail }
 
-// newRejectionError words the refusal of a request.
+// newRejectionError returns the error for a request that the server rejected.
 func newRejectionError(r *request, resp *response) error {
 	return &permanentError{KindRejected, r.String() + " was answered " + statusText(resp)}
 }
 
-// rounds is how often an object that failed gets another turn. Providers do that with each of their cycles, which are 40
-// minutes apart; here the first turn comes after initialRoundDelay, and each later one after twice the time.
+// A task is attempted up to maxRounds times. Real IdPs retry in their next cycle, 40 minutes later. The simulator
+// retries after initialRoundDelay, and doubles the delay in each round.
 const (
 	maxRounds         = 8
 	initialRoundDelay = 500 * time.Millisecond
 )
 
-// runPhase does the tasks, and what failed once more at the end, as often as there are rounds.
+// runPhase runs the tasks and adds the phase to the report. Tasks that fail with a temporary error are run again, for
+// up to maxRounds rounds in total.
 func (s *session) runPhase(ctx context.Context, name string, tasks []task) error {
 	if len(tasks) == 0 {
 		return nil
@@ -41,7 +42,7 @@ func (s *session) runPhase(ctx context.Context, name string, tasks []task) error
 	start, requests, done := time.Now(), s.client.stats.requestCount(), 0
 	s.Progress(Progress{name, 0, len(tasks)})
 	attempts := maxRounds
-	if !s.connected { // a connection test fails at once, as the button of the provider does
+	if !s.connected { // the connection test is not retried, as with the IdP's test button
 		attempts = 1
 	}
 	for round := 0; len(tasks) > 0; round++ {
@@ -77,7 +78,8 @@ type failure struct {
 	err error
 }
 
-// runParallel does all tasks and returns those that are worth another turn. settled is called for each of the others.
+// runParallel runs the tasks concurrently and returns those that should be retried. It calls onDone for each of the
+// others.
 func (s *session) runParallel(ctx context.Context, tasks []task, onDone func()) []failure {
 	var (
 		mu     sync.Mutex
@@ -111,7 +113,7 @@ func (s *session) runParallel(ctx context.Context, tasks []task, onDone func()) 
 	return failed
 }
 
-// recordError notes an error that will not go away.
+// recordError records a permanent error as a difference.
 func (s *session) recordError(object string, err error) {
 	if r, ok := errors.AsType[*permanentError](err); ok {
 		s.findings.add(r.kind, object, r.detail)

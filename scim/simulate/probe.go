@@ -5,27 +5,28 @@ import (
 	"net/http"
 )
 
-// probeStep is one request of a provider's connection test. made holds the ids of what earlier trials made.
+// probeStep is one request in an IdP's connection test. Its request function receives the IDs of the resources that
+// earlier steps created.
 type probeStep struct {
 	request    func(ids map[string]string) request
 	wantStatus []int
-	wantEmpty  bool   // the answer is a list without entries, with all its figures
-	saveIDAs   string // name under which the id in the answer is kept
+	wantEmpty  bool   // the response must be a list with a totalResults of 0
+	saveIDAs   string // key under which the ID in the response is saved
 }
 
-// expectOK is a trial that reads and expects success.
+// expectOK returns a step that sends r and expects status 200.
 func expectOK(r request) probeStep {
 	return probeStep{request: func(map[string]string) request { return r }, wantStatus: []int{http.StatusOK}}
 }
 
-// expectEmptyList is a trial that looks something up that cannot be there.
+// expectEmptyList returns a step that sends the query r and expects no results.
 func expectEmptyList(r request) probeStep {
 	t := expectOK(r)
 	t.wantEmpty = true
 	return t
 }
 
-// unusedUserName is a name that nothing has.
+// unusedUserName returns a user name that no user has.
 func unusedUserName(domain string) string { return "nobody-has-this-name@probe." + domain }
 
 func probeEntra(domain string) []probeStep {
@@ -51,10 +52,10 @@ func probeOneLogin(domain string) []probeStep {
 	return []probeStep{expectEmptyList(r), expectOK(newGet(groupsPath))}
 }
 
-// probeGroupName is the name of the group that a connection test makes.
+// probeGroupName returns the name of the group that a connection test creates.
 func probeGroupName(domain string) string { return "Connection test of " + domain }
 
-// probeJumpCloud makes, changes and deletes a user and a group, like its "Test Connection" button.
+// probeJumpCloud creates, updates and deletes a user and a group, as JumpCloud's "Test Connection" button does.
 func probeJumpCloud(domain string) []probeStep {
 	name := fmt.Sprintf("jumpcloud-test@probe.%s", domain)
 	user := func(given string, active bool) resource {

@@ -9,39 +9,39 @@ import (
 
 // Kinds of differences.
 const (
-	KindLost        = "lost"    // what was acknowledged is not there
-	KindDuplicate   = "doubled" // one object is there more than once
-	KindExtra       = "extra"   // what was deleted, or never made, is there
-	KindMismatch    = "differs" // a value or a membership is not as it was written
-	KindRejected    = "refused" // the server answered a proper request with an error that does not go away
-	KindFailed      = "failed"  // the server could not be brought to do it, however often it was tried
-	KindBadResponse = "answer"  // an answer that is not as RFC 7644 has it
+	KindLost        = "lost"    // an acknowledged resource or membership is missing
+	KindDuplicate   = "doubled" // a resource or membership exists more than once
+	KindExtra       = "extra"   // a resource or membership exists that was deleted or never created
+	KindMismatch    = "differs" // a value or membership differs from what was written
+	KindRejected    = "refused" // the server rejected a valid request with a permanent error
+	KindFailed      = "failed"  // a request still failed after all retries
+	KindBadResponse = "answer"  // a response does not conform to RFC 7644
 )
 
-// Difference is one way in which the server's directory, or an answer, is not what the provider believes.
+// Difference describes a discrepancy between what the IdP expects and the server's data or responses.
 type Difference struct {
 	Kind   string `json:"kind"`
-	Object string `json:"object"` // a user name or a group's name, or the request that showed it
+	Object string `json:"object"` // user name, group name, or the request that revealed the difference
 	Detail string `json:"detail"`
 }
 
 // Phase is one part of a run.
 type Phase struct {
 	Name     string        `json:"name"`
-	Objects  int           `json:"objects"` // users, groups, … that were brought up to date
+	Objects  int           `json:"objects"` // number of users, groups or other items processed
 	Requests int           `json:"requests"`
 	Duration time.Duration `json:"duration_ns"`
 }
 
-// Report tells what a run did and found.
+// Report summarizes a run and its results.
 type Report struct {
 	Dialect           string        `json:"dialect"`
 	Base              string        `json:"base"`
 	Seed              uint64        `json:"seed"`
-	Users             int           `json:"users"`  // in the directory at the end
-	Groups            int           `json:"groups"` // at the end
+	Users             int           `json:"users"`  // number of users at the end of the run
+	Groups            int           `json:"groups"` // number of groups at the end of the run
 	Memberships       int           `json:"memberships"`
-	Cycles            int           `json:"cycles"` // incremental ones, after the initial one
+	Cycles            int           `json:"cycles"` // number of incremental cycles after the initial one
 	Phases            []Phase       `json:"phases"`
 	Requests          int           `json:"requests"`
 	RequestsPerSecond float64       `json:"requests_per_second"`
@@ -49,12 +49,12 @@ type Report struct {
 	Retries           int           `json:"retries"`
 	Latency           Latency       `json:"latency"`
 	Duration          time.Duration `json:"duration_ns"`
-	Equal             bool          `json:"equal"` // the verdict: no differences
+	Equal             bool          `json:"equal"` // true if the run completed and found no differences
 	Differences       []Difference  `json:"differences"`
 	CleanedUp         bool          `json:"cleaned_up"`
 }
 
-// CountDifferences counts the differences of some kinds.
+// CountDifferences returns the number of differences of the given kinds.
 func (r *Report) CountDifferences(kinds ...string) int {
 	n := 0
 	for _, d := range r.Differences {
@@ -65,7 +65,7 @@ func (r *Report) CountDifferences(kinds ...string) int {
 	return n
 }
 
-// findings collects differences from everywhere.
+// findings collects differences. It is safe for concurrent use.
 type findings struct {
 	mu  sync.Mutex
 	all []Difference // guarded by mu
@@ -77,7 +77,7 @@ func (f *findings) add(kind, object, detail string) {
 	f.all = append(f.all, Difference{kind, object, detail})
 }
 
-// sorted returns every difference once.
+// sorted returns the differences in sorted order, without duplicates.
 func (f *findings) sorted() []Difference {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -7,25 +7,26 @@ import (
 	"strings"
 )
 
-// request is one request as a provider words it, before the wire adds what is the same on all.
+// request is a SCIM request without the base URL and headers, which scimClient adds.
 type request struct {
 	method string
-	path   string // below the base URL
+	path   string // relative to the base URL
 	query  []parameter
-	suffix string // literal text after everything: providers leave "?" and "&" dangling
-	body   any    // JSON; nil: none
+	suffix string // appended to the URL, because some IdPs leave a trailing "?" or "&"
+	body   any    // encoded as JSON; nil if there is no body
 }
 
 type parameter struct{ name, value string }
 
-// operation is one of a PATCH (RFC 7644 §3.5.2), in the order in which people read it.
+// operation is a PATCH operation (RFC 7644 §3.5.2). It is a struct rather than a map so that the fields are encoded in
+// their usual order.
 type operation struct {
 	Op    string `json:"op"`
 	Path  string `json:"path,omitempty"`
 	Value any    `json:"value,omitempty"`
 }
 
-// member is an entry of a group's members. Its reference is null where a provider says so.
+// member is an entry in a group's member list. See entraMember for the variant with a null $ref.
 type member struct {
 	Value   string `json:"value"`
 	Display string `json:"display,omitempty"`
@@ -58,11 +59,11 @@ func newPatch(path string, operations ...operation) request {
 
 func newDelete(path string) request { return request{method: http.MethodDelete, path: path} }
 
-// userPath and groupPath name one resource.
+// userPath and groupPath return the path of a single resource.
 func userPath(id string) string  { return usersPath + "/" + url.PathEscape(id) }
 func groupPath(id string) string { return groupsPath + "/" + url.PathEscape(id) }
 
-// String is how people recognize a request, with its question but without what it carries.
+// String returns the method, path and unescaped query of the request, without the body.
 func (r *request) String() string {
 	s := r.method + " " + r.path
 	for i, p := range r.query {
@@ -71,7 +72,8 @@ func (r *request) String() string {
 	return s
 }
 
-// requestURI is path and query as they go over the wire. Blanks become "+" or "%20".
+// requestURI returns the path and the escaped query. Spaces are encoded as "+" if spaceAsPlus is true, and as "%20"
+// otherwise.
 func (r *request) requestURI(spaceAsPlus bool) string {
 	var b strings.Builder
 	b.WriteString(r.path)
@@ -87,17 +89,17 @@ func (r *request) requestURI(spaceAsPlus bool) string {
 	return b.String()
 }
 
-// quote writes a value as the string literal of a filter (RFC 7644 §3.4.2.2).
+// quote formats value as a string literal for a filter (RFC 7644 §3.4.2.2).
 func quote(value string) string {
 	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(value) + `"`
 }
 
-// eqFilter is the filter that looks one value up.
+// eqFilter returns a filter parameter that matches resources whose attribute equals value.
 func eqFilter(attribute, value string) parameter {
 	return parameter{"filter", attribute + " eq " + quote(value)}
 }
 
-// pageParams is the question for a page of a list.
+// pageParams returns the query parameters for one page of a list.
 func pageParams(start, count int) []parameter {
 	return []parameter{{"startIndex", fmt.Sprint(start)}, {"count", fmt.Sprint(count)}}
 }

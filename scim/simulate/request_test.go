@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// newFullPerson has a value for everything, with characters that must survive.
+// newFullPerson returns a person with all attributes set, including special characters that must be preserved.
 func newFullPerson() *Person {
 	return &Person{
 		Key: 1, Given: "Žofie", Family: `O'Brien "Zoe"`, UserName: "zofie+o'brien1@x.example", ExternalID: "ext-1", Title: "R&D",
@@ -14,7 +14,7 @@ func newFullPerson() *Person {
 	}
 }
 
-// Every mapping reads back from JSON what it wrote, and a whole user carries its schemas.
+// Every mapping must survive a JSON round trip, and a full user must list its schemas.
 func TestMapping_roundTrip(t *testing.T) {
 	for _, d := range Dialects() {
 		for _, p := range []*Person{newFullPerson(), {Given: "A", Family: "B", UserName: "a@x.example", ExternalID: "e"}} {
@@ -143,7 +143,7 @@ func TestUpdateGroup_matchesDialectFormat(t *testing.T) {
 		[]string{`PATCH /Groups/9 ` + patchPrefix + `[{"op":"remove","path":"members","value":null}]}`})
 }
 
-// However the members are cut into requests, each is in exactly one.
+// Membership changes are split into the expected number of requests.
 func TestUpdateGroup_splitsIntoBatches(t *testing.T) {
 	var many []memberRef
 	for i := range 7 {

@@ -7,58 +7,58 @@ import (
 	"strings"
 )
 
-// Person is one made-up person. Empty texts are attributes without a value.
+// Person is a generated person. An empty string means that the attribute has no value.
 type Person struct {
-	Key                    int // the person's position in the roster, for ever
+	Key                    int // index in the roster; never changes
 	Given, Family          string
 	UserName, ExternalID   string
 	Title, Department      string
 	Phone, Mobile          string
 	EmployeeNumber, Locale string
-	Manager                int // the key of another person, or nobody
+	Manager                int // the manager's key, or noManager
 	Active                 bool
-	Deleted                bool // deleted; may come back as a new user of the same name
+	Deleted                bool // a deleted person may return as a new user with the same name
 	managerID              string
 }
 
-// DisplayName is how people call the person.
+// DisplayName returns the person's full name.
 func (p *Person) DisplayName() string { return p.Given + " " + p.Family }
 
-// Team is one made-up group.
+// Team is a generated group.
 type Team struct {
 	Key              int
 	Name, ExternalID string
-	Members          map[int]bool // keys of people
+	Members          map[int]bool // set of Person.Key values
 	Deleted          bool
 }
 
-// Roster is a made-up directory at one moment.
+// Roster is the state of the generated directory at one point in time.
 type Roster struct {
 	People []Person
 	Teams  []Team
 }
 
-// plan is what a roster is made from: the same plan makes the same rosters.
+// plan holds the parameters for generating rosters. The same plan always produces the same rosters.
 type plan struct {
 	seed          uint64
 	people, teams int
-	domain        string // of all user names; no real directory has it
-	groupSuffix   string // at the end of all group names
+	domain        string // domain of all user names; not used by any real directory
+	groupSuffix   string // suffix of all group names
 	externalID    func(seed uint64, key int) string
-	deletes       bool // the provider deletes users at some time
-	clears        bool // the provider takes away the value of an attribute
+	deletes       bool // whether the IdP ever deletes users
+	clears        bool // whether the IdP clears attribute values
 }
 
 const noManager = -1
 
-// Purposes of dice.
+// Purposes for newRNG.
 const (
 	forPeople = iota + 1
 	forTeams
 	forCycle
 )
 
-// initialRoster is the directory of the initial cycle.
+// initialRoster returns the roster for the initial cycle.
 func (p *plan) initialRoster() Roster {
 	var r Roster
 	for range p.people {
@@ -84,14 +84,14 @@ func (p *plan) newPerson(key int) Person {
 		person.Mobile = fmt.Sprintf("+49 151 %07d", key)
 	}
 	if key > 0 {
-		person.Manager = d.intN(min(key, key/8+1)) // a tree of about eight reports each
+		person.Manager = d.intN(min(key, key/8+1)) // forms a tree with about eight reports per manager
 	}
 	p.setName(&person, pick(d, givenNames), pick(d, familyNames))
 	return person
 }
 
-// setName gives a person a name and the user name that follows from it. The key keeps user names apart, and every thirteenth
-// person has a character in it that careless servers decode twice.
+// setName sets a person's name and derives the user name from it. The person's key makes the user name unique. Every
+// thirteenth user name contains a "+", which exposes servers that decode a URL twice.
 func (p *plan) setName(person *Person, given, family string) {
 	person.Given, person.Family = displayForm(given), displayForm(family)
 	separator := "."
@@ -101,7 +101,8 @@ func (p *plan) setName(person *Person, given, family string) {
 	person.UserName = fmt.Sprintf("%s%s%s%d@%s", userNameForm(given), separator, userNameForm(family), person.Key, p.domain)
 }
 
-// newTeam makes a team: the first has a quarter of all people, each further one less, none under three.
+// newTeam generates a team. The first team contains a quarter of all people, and each later team is smaller, down to a
+// minimum of three members.
 func (p *plan) newTeam(r *Roster, key int) Team {
 	d := newRNG(p.seed, forTeams, uint64(key))
 	t := Team{Key: key, Members: make(map[int]bool), ExternalID: p.externalID(p.seed, -1-key)}
@@ -146,10 +147,10 @@ func (r *Roster) clone() Roster {
 	return c
 }
 
-// percentOf is a percentage of n, but at least one of what there is.
+// percentOf returns the given percentage of n. The result is at least 1, unless n is 0.
 func percentOf(n, percent int) int { return min(n, max(1, n*percent/100)) }
 
-// nextRoster is the directory after the changes of one incremental cycle.
+// nextRoster returns a copy of r with the changes of one incremental cycle applied.
 func (p *plan) nextRoster(r Roster, cycle int) Roster {
 	r, d := r.clone(), newRNG(p.seed, forCycle, uint64(cycle))
 	headcount := len(r.personKeys(func(n *Person) bool { return !n.Deleted }))
@@ -165,7 +166,8 @@ func (p *plan) nextRoster(r Roster, cycle int) Roster {
 	return r
 }
 
-// changePeople makes people marry, get promoted, move and be suspended; each at most once.
+// changePeople renames, promotes and suspends some people, and gives others a new manager. Each person gets at most one
+// of these changes.
 func (p *plan) changePeople(r *Roster, d *rng, headcount int) {
 	rest := r.personKeys(func(n *Person) bool { return n.Active && !n.Deleted })
 	var chosen []int
@@ -182,7 +184,7 @@ func (p *plan) changePeople(r *Roster, d *rng, headcount int) {
 			n.Phone = ""
 		}
 	}
-	chosen, rest = sample(d, rest, max(2, percentOf(headcount, 3))) // one to come back, one to go
+	chosen, rest = sample(d, rest, max(2, percentOf(headcount, 3))) // at least one to reactivate and one to delete
 	for _, k := range chosen {
 		r.People[k].Active = false
 	}
@@ -194,7 +196,8 @@ func (p *plan) changePeople(r *Roster, d *rng, headcount int) {
 	}
 }
 
-// applyLifecycleChanges settles what becomes of those who were suspended, and brings one who was deleted back.
+// applyLifecycleChanges reactivates some suspended people, deletes others if the IdP deletes users, and restores one
+// previously deleted person.
 func (p *plan) applyLifecycleChanges(r *Roster, d *rng) {
 	deleted := r.personKeys(func(n *Person) bool { return n.Deleted })
 	suspended := r.personKeys(func(n *Person) bool { return !n.Active && !n.Deleted })
@@ -217,7 +220,7 @@ func (p *plan) applyLifecycleChanges(r *Roster, d *rng) {
 	}
 }
 
-// replaceManagers assigns the reports of those who left to another manager, so that no one reports to a deleted user.
+// replaceManagers assigns a new manager to each person whose manager was deleted.
 func (r *Roster) replaceManagers(d *rng) {
 	staff := r.personKeys(func(n *Person) bool { return !n.Deleted })
 	for i := range r.People {
@@ -264,7 +267,7 @@ func (p *plan) changeTeams(r *Roster, d *rng) {
 	}
 }
 
-// churnMembers lets some join and some leave; who leaves does not join in the same cycle.
+// churnMembers adds some members and removes others. A person who is picked for both ends up removed.
 func (t *Team) churnMembers(d *rng, staff []int) {
 	members := slices.Sorted(maps.Keys(t.Members))
 	if len(members) == 0 {
@@ -280,7 +283,8 @@ func (t *Team) churnMembers(d *rng, staff []int) {
 	}
 }
 
-// displayForm and handle read an entry of a list of names, "Žofie/zofie" or "Ada": as it is shown, and in a user name.
+// displayForm and userNameForm parse an entry in a name list, such as "Žofie/zofie" or "Ada". They return the form for
+// display and the form for user names, respectively.
 func displayForm(entry string) string {
 	name, _, _ := strings.Cut(entry, "/")
 	return name

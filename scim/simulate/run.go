@@ -12,31 +12,32 @@ import (
 	"domicile/internal/seal"
 )
 
-// Config says what to simulate. Dialect, Base and Token are required, and so is at least one user.
+// Config configures a run. Dialect, Base and Token are required, and Users must be at least 1.
 type Config struct {
 	Dialect Dialect
 	Base    string // SCIM base URL, to which /Users is appended
 	Token   seal.Secret
 
-	Users, Groups int    // in the initial cycle; dialects without groups make none
-	Cycles        int    // incremental cycles after it
-	Seed          uint64 // the same seed makes the same directory and the same changes
+	Users, Groups int    // counts for the initial cycle; Groups is ignored if the dialect has no groups
+	Cycles        int    // number of incremental cycles after the initial one
+	Seed          uint64 // determines the directory and its changes
 
-	Concurrency int           // requests under way; 0: the dialect's
-	Rate        float64       // requests a second; 0: as fast as the concurrency allows
-	MaxWait     time.Duration // cuts a provider's longest waits, which are minutes and hours; 0: 15 s
-	CleanUp     bool          // delete everything at the end
-	Client      *http.Client  // nil: one that follows no redirects
+	Concurrency int           // maximum requests in flight; 0 uses the dialect's default
+	Rate        float64       // maximum requests per second; 0 means no limit
+	MaxWait     time.Duration // caps retry delays, which can be hours at real IdPs; 0 means 15 s
+	CleanUp     bool          // delete the generated users and groups at the end
+	Client      *http.Client  // if nil, a client that does not follow redirects is used
 	Progress    func(Progress)
 }
 
-// Progress tells how far a phase is. It comes from several goroutines, but one at a time.
+// Progress describes how far a phase has progressed. Config.Progress is called from several goroutines, but never
+// concurrently.
 type Progress struct {
 	Phase       string
 	Done, Total int
 }
 
-// session is one run.
+// session holds the state of one run.
 type session struct {
 	Config
 	plan     plan
@@ -45,22 +46,22 @@ type session struct {
 	report   *Report
 
 	roster                 Roster
-	people                 []knownUser // by key
-	teams                  []knownTeam // by key
-	batchSize              int         // members in one request to change a group
-	connected, incremental bool        // the connection test passed; the initial cycle is over
+	people                 []knownUser // indexed by Person.Key
+	teams                  []knownTeam // indexed by Team.Key
+	batchSize              int         // members per group update request
+	connected, incremental bool        // whether the connection test and the initial cycle have completed
 }
 
-// knownUser is what the provider believes about a person's user. One task at a time uses it.
+// knownUser is the IdP's record of a person's user on the server. Only one task uses it at a time.
 type knownUser struct {
 	id           string
 	values       values
-	confirmed    bool   // the server said so, and nothing is under way
-	maybeCreated bool   // a create was cut off
-	deletedID    string // the id of the user that was deleted, for people who may come back
+	confirmed    bool   // the server acknowledged this state, and no write is pending
+	maybeCreated bool   // a create request ended without a definitive response
+	deletedID    string // ID of the deleted user, in case the person returns
 }
 
-// knownTeam is what the provider believes about a team's group.
+// knownTeam is the IdP's record of a team's group on the server.
 type knownTeam struct {
 	id, name     string
 	members      map[int]bool
@@ -70,9 +71,9 @@ type knownTeam struct {
 
 const defaultMaxWait = 15 * time.Second
 
-// Run provisions the made-up directory, changes it cycle by cycle, and compares the server's directory with what the provider
-// believes. A report without an error may still have differences; an error is a run that could not be done: a wrong address,
-// a refused token, or a context that ended. The report is never nil.
+// Run provisions the generated directory, changes it in each cycle, and compares the server's data with the expected
+// state. It returns an error only if the run could not be completed, for example because of a wrong URL, a rejected
+// token or a canceled context. Even without an error, the report may list differences. The report is never nil.
 func Run(ctx context.Context, c Config) (*Report, error) {
 	s, err := newSession(c)
 	if err != nil {
@@ -115,7 +116,7 @@ func newSession(c Config) (*session, error) {
 		c.Progress = func(Progress) {}
 	}
 	name := fmt.Sprintf("%s-%d", c.Dialect.Name, c.Seed)
-	// An administrator may paste Entra's flag, or any question, with the address.
+	// Drop any query string, such as Entra's feature flag, that was pasted with the URL.
 	c.Base = strings.TrimRight(strings.TrimSuffix(c.Base, "?"+base.RawQuery), "/")
 	return &session{
 		Config: c,
@@ -131,7 +132,8 @@ func newSession(c Config) (*session, error) {
 	}, nil
 }
 
-// newHTTPClient keeps as many connections as there are requests under way, and keeps the token from other hosts.
+// newHTTPClient returns a client with enough idle connections for the given concurrency. It does not follow redirects,
+// so that the token is never sent to another host.
 func newHTTPClient(concurrency int) *http.Client {
 	transport := http.DefaultTransport.(*http.Transport).Clone()
 	transport.MaxIdleConns, transport.MaxIdleConnsPerHost = concurrency+1, concurrency+1
@@ -170,7 +172,8 @@ func (s *session) run(ctx context.Context) error {
 	return s.deleteSimulated(ctx, "clean up")
 }
 
-// runCycle brings the server to the roster: users before groups before memberships, and managers when all users have ids.
+// runCycle syncs the server with the roster. It syncs users first, then managers once all users have IDs, then
+// deletions, groups and memberships.
 func (s *session) runCycle(ctx context.Context, name string) error {
 	s.people = append(s.people, make([]knownUser, len(s.roster.People)-len(s.people))...)
 	s.teams = append(s.teams, make([]knownTeam, len(s.roster.Teams)-len(s.teams))...)

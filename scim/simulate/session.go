@@ -19,7 +19,8 @@ func statusText(resp *response) string {
 	return s
 }
 
-// testConnection is the provider's "test connection". It also learns how much fits into one request, where the provider asks.
+// testConnection runs the IdP's connection test. If the dialect has no fixed batch size, it also reads the server's
+// limit from ServiceProviderConfig.
 func (s *session) testConnection(ctx context.Context) error {
 	ids := make(map[string]string)
 	return s.runRequiredPhase(ctx, "test connection", func(ctx context.Context) error {
@@ -45,7 +46,8 @@ func (s *session) testConnection(ctx context.Context) error {
 	})
 }
 
-// runRequiredPhase is a phase of one thing without which nothing else makes sense: its refusal is an error.
+// runRequiredPhase runs a phase with a single task that the rest of the run depends on. Unlike runPhase, it returns the
+// task's error.
 func (s *session) runRequiredPhase(ctx context.Context, name string, fn func(context.Context) error) error {
 	var lastErr error
 	err := s.runPhase(ctx, name, []task{{name, func(ctx context.Context) error {
@@ -60,7 +62,7 @@ func (s *session) runRequiredPhase(ctx context.Context, name string, fn func(con
 
 func (s *session) runProbeStep(ctx context.Context, step probeStep, ids map[string]string) error {
 	if step.saveIDAs != "" && ids[step.saveIDAs] != "" {
-		return nil // an earlier turn made it
+		return nil // already created by an earlier attempt
 	}
 	r := step.request(ids)
 	resp, err := s.client.send(ctx, r)
@@ -83,7 +85,7 @@ func (s *session) runProbeStep(ctx context.Context, step probeStep, ids map[stri
 	return nil
 }
 
-// getResource gets one resource; a status other than 200 is a refusal.
+// getResource reads one resource. It returns a permanentError if the server rejects the request.
 func (s *session) getResource(ctx context.Context, r request) (resource, error) {
 	resp, err := s.client.send(ctx, r)
 	if err != nil {
@@ -95,7 +97,7 @@ func (s *session) getResource(ctx context.Context, r request) (resource, error) 
 	return resp.resource()
 }
 
-// listPage is a page of a ListResponse (RFC 7644 §3.4.2).
+// listPage reads one page of a list. It returns the resources and the whole ListResponse (RFC 7644 §3.4.2).
 func (s *session) listPage(ctx context.Context, r request) (entries []resource, body resource, err error) {
 	body, err = s.getResource(ctx, r)
 	if err != nil {
@@ -115,7 +117,7 @@ func (s *session) listPage(ctx context.Context, r request) (entries []resource, 
 	return entries, body, nil
 }
 
-// listAll reads a whole list, page by page, and notes what is in it twice.
+// listAll reads all pages of a list and records any duplicates as differences.
 func (s *session) listAll(ctx context.Context, path string, count int, query ...parameter) ([]resource, error) {
 	var all []resource
 	seen := make(map[string]bool)
@@ -143,7 +145,7 @@ func (s *session) listAll(ctx context.Context, path string, count int, query ...
 	}
 }
 
-// resourceName is what people call a user or group.
+// resourceName returns the userName of a user or the displayName of a group.
 func resourceName(r resource) string {
 	if name := stringAttr(r, "userName"); name != "" {
 		return name
@@ -151,21 +153,21 @@ func resourceName(r resource) string {
 	return stringAttr(r, "displayName")
 }
 
-// createSpec is an object that has to be made, or found.
+// createSpec describes a user or group to find or create.
 type createSpec struct {
 	path         string
 	find         *lookup
-	key          string // the value that it is found by
+	key          string // the value to look up
 	request      request
 	listsAll     bool
-	maybeCreated *bool // an earlier try was cut off; kept with the object
+	maybeCreated *bool // whether an earlier attempt may have succeeded; points into knownUser or knownTeam
 }
 
-// findOrCreate makes an object, or finds it where the provider looks. Whether it looks before it tries again is the provider's habit:
-// some run into a 409 first.
+// findOrCreate creates a resource, or finds the existing one with the IdP's lookup method. Some IdPs look up the
+// resource before they retry a failed create, while others do so only after a 409.
 func (s *session) findOrCreate(ctx context.Context, c *createSpec) (r resource, created bool, err error) {
 	conflict := false
-	for range s.client.maxAttempts + 2 { // a 409 and the look-up after it are no tries
+	for range s.client.maxAttempts + 2 { // a 409 and the lookup after it do not count as attempts
 		if c.find.beforeCreate || conflict || *c.maybeCreated && c.listsAll {
 			r, err = s.findResource(ctx, c)
 			if err != nil || r != nil {
@@ -199,7 +201,8 @@ func (s *session) findOrCreate(ctx context.Context, c *createSpec) (r resource, 
 	return nil, false, cmp.Or(err, errUnavailable)
 }
 
-// findResource finds an object as the provider does: with a filter, or by reading the list. nil: there is none.
+// findResource looks up a resource as the IdP does, either with a filter or by listing all resources. It returns nil if
+// there is no match.
 func (s *session) findResource(ctx context.Context, c *createSpec) (resource, error) {
 	var entries []resource
 	var err error
@@ -229,7 +232,8 @@ func (s *session) findResource(ctx context.Context, c *createSpec) (resource, er
 	return matches[0], nil
 }
 
-// listingTasks walks through what is there, where the provider begins its cycles so, and misses what it knows.
+// listingTasks returns tasks that list all users or groups, for IdPs that start each cycle that way. The tasks record
+// known resources that are missing from the lists.
 func (s *session) listingTasks() []task {
 	var tasks []task
 	if h := &s.Dialect.users; h.listsAll {
@@ -266,7 +270,7 @@ func (s *session) listIDs(ctx context.Context, path string, find lookup) (map[st
 	return ids, err
 }
 
-// sendAll sends the requests of an update one after the other. A resource that is gone is errNotFound.
+// sendAll sends the requests of an update in order. It returns errNotFound if the resource no longer exists.
 func (s *session) sendAll(ctx context.Context, requests []request) error {
 	for _, r := range requests {
 		resp, err := s.client.send(ctx, r)
@@ -285,7 +289,7 @@ func (s *session) sendAll(ctx context.Context, requests []request) error {
 
 var errNotFound = &permanentError{KindLost, "the server acknowledged it, and now answers 404"}
 
-// deleteResource deletes an object. Gone already is what was wanted if an earlier try may have done it.
+// deleteResource deletes a resource. A 404 counts as success if an earlier attempt may have deleted the resource.
 func (s *session) deleteResource(ctx context.Context, path string, confirmed bool) error {
 	r := newDelete(path)
 	resp, err := s.client.send(ctx, r)
@@ -302,5 +306,5 @@ func (s *session) deleteResource(ctx context.Context, path string, confirmed boo
 	return nil
 }
 
-// sortedKeys returns the keys of a set in order.
+// sortedKeys returns the keys of set in ascending order.
 func sortedKeys(set map[int]bool) []int { return slices.Sorted(maps.Keys(set)) }

@@ -11,7 +11,7 @@ import (
 	"domicile/internal/pause"
 )
 
-// rateLimiter spreads requests over time; nil is no limit.
+// rateLimiter spaces requests evenly over time. A nil rateLimiter imposes no limit.
 type rateLimiter struct {
 	mu       sync.Mutex
 	interval time.Duration
@@ -25,7 +25,7 @@ func newRateLimiter(perSecond float64) *rateLimiter {
 	return &rateLimiter{interval: time.Duration(float64(time.Second) / perSecond)}
 }
 
-// wait waits for the next turn.
+// wait blocks until the next request may be sent.
 func (p *rateLimiter) wait(ctx context.Context) error {
 	if p == nil {
 		return nil
@@ -41,14 +41,14 @@ func (p *rateLimiter) wait(ctx context.Context) error {
 	return pause.For(ctx, time.Until(slot))
 }
 
-// Count is how often a method was answered with a status; status 0 is no answer.
+// Count is the number of requests with a given method and response status. Status 0 means that there was no response.
 type Count struct {
 	Method string `json:"method"`
 	Status int    `json:"status"`
 	Count  int    `json:"count"`
 }
 
-// Latency is how long requests took, from the first byte sent to the last byte read.
+// Latency summarizes request durations, measured from the first byte sent to the last byte read.
 type Latency struct {
 	P50 time.Duration `json:"p50_ns"`
 	P99 time.Duration `json:"p99_ns"`
@@ -60,10 +60,10 @@ type countKey struct {
 	status int
 }
 
-// requestStats counts what goes over the wire.
+// requestStats collects request counts and latencies.
 type requestStats struct {
 	mu        sync.Mutex
-	counts    map[countKey]int // all guarded by mu
+	counts    map[countKey]int // mu guards this field and the ones below
 	latencies []time.Duration
 	retries   int
 }
@@ -81,14 +81,14 @@ func (t *requestStats) recordRetry() {
 	t.retries++
 }
 
-// requestCount is how many were sent so far.
+// requestCount returns the number of requests sent so far.
 func (t *requestStats) requestCount() int {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return len(t.latencies)
 }
 
-// fillReport writes the figures into a report.
+// fillReport copies the statistics to r.
 func (t *requestStats) fillReport(r *Report) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

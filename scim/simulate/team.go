@@ -7,7 +7,7 @@ import (
 	"sync"
 )
 
-// groupTasks are the groups that are to be made or deleted.
+// groupTasks returns a task for each group that must be created or deleted.
 func (s *session) groupTasks() []task {
 	var tasks []task
 	for key := range s.roster.Teams {
@@ -30,7 +30,8 @@ func (s *session) groupTasks() []task {
 	return tasks
 }
 
-// memberRefs returns people as members; who could not be provisioned is left out, and reported already.
+// memberRefs converts person keys to member references. It skips people who could not be provisioned, since their
+// failure has already been reported.
 func (s *session) memberRefs(keys []int) []memberRef {
 	var refs []memberRef
 	for _, k := range keys {
@@ -64,7 +65,7 @@ func (s *session) createGroup(ctx context.Context, key int) error {
 	return s.loadExistingGroup(ctx, k)
 }
 
-// loadExistingGroup learns what a group has that was there already.
+// loadExistingGroup reads the name and members of a group that already existed on the server.
 func (s *session) loadExistingGroup(ctx context.Context, k *knownTeam) error {
 	r, err := s.getResource(ctx, newGet(groupPath(k.id)))
 	if err != nil {
@@ -74,7 +75,7 @@ func (s *session) loadExistingGroup(ctx context.Context, k *knownTeam) error {
 	return nil
 }
 
-// rosterMembers returns the members that are people of this roster.
+// rosterMembers returns the keys of the group's members who are in the roster.
 func (s *session) rosterMembers(group resource) map[int]bool {
 	keys := make(map[string]int, len(s.people))
 	for key := range s.people {
@@ -101,7 +102,7 @@ func memberIDs(group resource) []string {
 	return ids
 }
 
-// membershipTasks are the groups whose name or members are not as they should be.
+// membershipTasks returns a task for each group whose name or members may need to be updated.
 func (s *session) membershipTasks() []task {
 	var tasks []task
 	for key := range s.roster.Teams {
@@ -145,7 +146,7 @@ func (s *session) updateGroup(ctx context.Context, key int) error {
 	return nil
 }
 
-// setDifference returns the keys of a set that are not in another.
+// setDifference returns the sorted keys that are in set but not in other.
 func setDifference(set, other map[int]bool) []int {
 	var keys []int
 	for _, k := range sortedKeys(set) {
@@ -156,7 +157,7 @@ func setDifference(set, other map[int]bool) []int {
 	return keys
 }
 
-// sendConcurrently sends requests that do not depend on each other all at once.
+// sendConcurrently sends independent requests in parallel.
 func (s *session) sendConcurrently(ctx context.Context, requests []request) error {
 	var wg sync.WaitGroup
 	errs := make([]error, len(requests))
@@ -167,8 +168,8 @@ func (s *session) sendConcurrently(ctx context.Context, requests []request) erro
 	return errors.Join(errs...)
 }
 
-// refreshGroup reads a group as the provider does before it changes it. Members that the answer shows are believed, but what
-// the provider was sure of must be what it sees.
+// refreshGroup reads a group, as the IdP does before an update, and stores the result as the known state. If the
+// previous state was confirmed, any mismatch is recorded as a difference.
 func (s *session) refreshGroup(ctx context.Context, key int) error {
 	h, t, k := s.Dialect.groups, &s.roster.Teams[key], &s.teams[key]
 	r, missing, err := s.getIfExists(ctx, newGet(groupPath(k.id), h.readQuery...))
@@ -183,7 +184,7 @@ func (s *session) refreshGroup(ctx context.Context, key int) error {
 		s.findings.add(KindMismatch, t.Name, "is called "+quote(name)+" in a read before a change, not "+quote(k.name))
 	}
 	k.name = name
-	if len(h.readQuery) > 0 { // without members
+	if len(h.readQuery) > 0 { // the query excludes the members
 		return nil
 	}
 	members := s.rosterMembers(r)

@@ -1,30 +1,30 @@
 package simulate
 
-// userBehavior are how a provider handles users.
+// userBehavior describes how an IdP provisions users.
 type userBehavior struct {
 	mapping      []attribute
 	externalID   func(seed uint64, key int) string
-	encodeActive func(bool) any // the boolean, as a whole user carries it
+	encodeActive func(bool) any // encodes the active flag for POST and PUT
 	sendsEmpty   bool           // attributes without a value are sent as ""
-	decorate     func(resource) // what stands around the mapped attributes of a whole user
+	decorate     func(resource) // adds unmapped fields, such as schemas, for POST and PUT
 	find         lookup
 	read         readMode
 	update       func(userChange) []request
 	neverDeletes bool // users are never deleted
-	clears       bool // an attribute that loses its value loses it at the server, too
-	listsAll     bool // every cycle begins with a walk through all users
+	clears       bool // attributes that become empty are cleared on the server
+	listsAll     bool // each cycle starts by listing all users
 }
 
-// lookup is how a provider finds out whether an object is there already.
+// lookup describes how an IdP checks whether a resource already exists.
 type lookup struct {
-	attr         string      // the attribute that is compared
-	operator     string      // in a filter; empty: no filter, the whole list is read
-	query        []parameter // goes along
-	beforeCreate bool        // asked before every create; otherwise only when a create was refused or cut off
-	pageSize     int         // page size of lists
+	attr         string      // the attribute to compare
+	operator     string      // filter operator; if empty, the whole list is read instead
+	query        []parameter // additional query parameters
+	beforeCreate bool        // look up before every create, not only after a conflict or a failed attempt
+	pageSize     int         // page size for list requests
 }
 
-// filterRequest is the request that looks one value up; not for providers that read the list.
+// filterRequest returns the request that looks up value with a filter. It requires l.operator to be set.
 func (l *lookup) filterRequest(path, value string) request {
 	r := newGet(path, l.query...)
 	filter := parameter{"filter", l.attr + " " + l.operator + " " + quote(value)}
@@ -32,7 +32,7 @@ func (l *lookup) filterRequest(path, value string) request {
 	return r
 }
 
-// readMode is what a provider reads of an object before it changes it.
+// readMode specifies how an IdP reads a user before updating it.
 type readMode int
 
 const (
@@ -41,14 +41,14 @@ const (
 	readsByLookup
 )
 
-// userChange is a user that has to be brought from what the provider believes to what it wants.
+// userChange describes an update of a user from its last known values to the desired values.
 type userChange struct {
 	behavior      *userBehavior
 	id            string
 	after, before values
 }
 
-// fullUser is the user as a POST or PUT carries it.
+// fullUser returns the body of a POST or PUT request for a user with the given values.
 func (h *userBehavior) fullUser(v values) resource {
 	r := make(resource)
 	for i := range h.mapping {
@@ -71,7 +71,7 @@ func (u *userChange) changedAttrs() []attribute {
 
 func (u *userChange) value(a *attribute) string { return u.after[a.path()] }
 
-// A boolean, as people and as JSON have it.
+// jsonBoolean and stringBoolean encode b as a JSON boolean and as a string, respectively.
 func jsonBoolean(b bool) any { return b }
 
 func stringBoolean(b bool) any {
@@ -81,21 +81,22 @@ func stringBoolean(b bool) any {
 	return "false"
 }
 
-// replaceUser sends the whole user.
+// replaceUser sends the whole user in a PUT request.
 func replaceUser(u userChange) []request {
 	user := u.behavior.fullUser(u.after)
 	user["id"] = u.id
 	return []request{newPut(userPath(u.id), user)}
 }
 
-// replaceUserFromTemplate is replaceUser from a template that knows no id, with the question mark that its engine leaves behind.
+// replaceUserFromTemplate is like replaceUser, but imitates OneLogin's template engine, which does not fill in the ID
+// and leaves a trailing "?" in the URL.
 func replaceUserFromTemplate(u userChange) []request {
 	r := newPut(userPath(u.id), u.behavior.fullUser(u.after))
 	r.suffix = "?"
 	return []request{r}
 }
 
-// patchByPath sends one operation for each attribute, with real booleans.
+// patchByPath sends one PATCH operation for each changed attribute, with JSON booleans.
 func patchByPath(u userChange) []request {
 	var ops []operation
 	for _, a := range u.changedAttrs() {
@@ -111,7 +112,8 @@ func patchByPath(u userChange) []request {
 	return []request{newPatch(userPath(u.id), ops...)}
 }
 
-// patchEntraUser is Entra without the flag: capitalized operations, one each, and strings for booleans.
+// patchEntraUser imitates Entra without the aadOptscim062020 flag. It sends one capitalized operation per attribute,
+// and booleans as strings.
 func patchEntraUser(u userChange) []request {
 	var ops []operation
 	for _, a := range u.changedAttrs() {
@@ -132,8 +134,9 @@ func patchEntraUser(u userChange) []request {
 	return []request{newPatch(userPath(u.id), ops...)}
 }
 
-// patchEntraCompliantUser is Entra with aadOptscim062020: lower case, real booleans, filtered paths by themselves and all else as
-// the keys of one object without a path.
+// patchEntraCompliantUser imitates Entra with the aadOptscim062020 flag, which uses lowercase operations and JSON
+// booleans. The status, the manager, filtered paths, and added or removed values each get their own operation. All
+// other changes are combined in one operation without a path.
 func patchEntraCompliantUser(u userChange) []request {
 	var ops []operation
 	combined := make(resource)
@@ -158,7 +161,8 @@ func patchEntraCompliantUser(u userChange) []request {
 	return []request{newPatch(userPath(u.id), ops...)}
 }
 
-// entraPath names the manager itself, whose id is sent as a bare string.
+// entraPath returns the PATCH path that Entra uses for a. For the manager, the path has no sub-attribute, because Entra
+// sends the ID as a plain string.
 func entraPath(a *attribute) string {
 	if a.name == "manager" {
 		parent := attribute{schema: a.schema, name: a.name}
@@ -167,7 +171,7 @@ func entraPath(a *attribute) string {
 	return a.path()
 }
 
-// updateOktaUser patches the status and puts the profile.
+// updateOktaUser uses PATCH for the status and PUT for the profile.
 func updateOktaUser(u userChange) []request {
 	var requests []request
 	profileChanged := false
@@ -185,7 +189,8 @@ func updateOktaUser(u userChange) []request {
 	return requests
 }
 
-// updateKeycloakUser puts the user; where only the status changed it patches that, as a string.
+// updateKeycloakUser replaces the user with PUT. If only the status changed, it sends a PATCH with the status as a
+// string instead.
 func updateKeycloakUser(u userChange) []request {
 	if attrs := u.changedAttrs(); len(attrs) == 1 && attrs[0].isActive() {
 		return []request{newPatch(userPath(u.id), operation{"replace", "active", stringBoolean(u.value(&attrs[0]) == "true")})}

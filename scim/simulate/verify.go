@@ -10,8 +10,8 @@ import (
 
 const verifyPageSize = 100
 
-// verify reads everything back, by lists, by cursors where the server has them, and one by one, and compares it with what the
-// provider believes.
+// verify reads all resources back and compares them with the expected state. It reads them by listing, by cursor if the
+// server supports cursors, and individually.
 func (s *session) verify(ctx context.Context) error {
 	var listed, listedGroups []resource
 	err := s.runRequiredPhase(ctx, "verify: lists", func(ctx context.Context) (err error) {
@@ -34,7 +34,8 @@ func (s *session) verify(ctx context.Context) error {
 	return s.verifyEach(ctx)
 }
 
-// verifyCursors walks through the users by cursor (RFC 9865), where the server says that it can.
+// verifyCursors lists the users with cursor pagination (RFC 9865), if the server advertises it, and compares the result
+// with listed.
 func (s *session) verifyCursors(ctx context.Context, listed []resource) error {
 	config, missing, err := s.getIfExists(ctx, newGet("/ServiceProviderConfig"))
 	if err != nil || missing {
@@ -72,7 +73,7 @@ func (s *session) verifyCursors(ctx context.Context, listed []resource) error {
 	return nil
 }
 
-// isSimulated reports whether a user or group of the server is of this made-up directory.
+// isSimulated reports whether a user or group on the server belongs to this run's generated directory.
 func (s *session) isSimulated(r resource) bool {
 	name := strings.ToLower(stringAttr(r, "userName"))
 	if name != "" {
@@ -138,7 +139,8 @@ func (s *session) indexSimulated(listed []resource) map[string]resource {
 	return byID
 }
 
-// reportLeftovers reports resources of this directory that should not exist: duplicates, and ones that should have been deleted.
+// reportLeftovers records a difference for each resource in byID. A resource is a duplicate if its name is in the
+// roster, and otherwise should have been deleted.
 func (s *session) reportLeftovers(byID map[string]resource, inRoster func(name string) bool) {
 	for id, r := range byID {
 		if inRoster(resourceName(r)) {
@@ -149,9 +151,9 @@ func (s *session) reportLeftovers(byID map[string]resource, inRoster func(name s
 	}
 }
 
-// verifyEach reads every user and group by its id. Memberships are compared from both sides.
+// verifyEach reads every user and group by ID. It checks memberships in both the group's members and the user's groups.
 func (s *session) verifyEach(ctx context.Context) error {
-	groupIDs := make([]map[string]bool, len(s.people)) // by key: ids of the user's groups
+	groupIDs := make([]map[string]bool, len(s.people)) // each user's group IDs, indexed by Person.Key
 	for i := range groupIDs {
 		groupIDs[i] = make(map[string]bool)
 	}
@@ -219,7 +221,7 @@ func (s *session) verifyUser(ctx context.Context, key int, wantGroups map[string
 	}
 	s.reportMismatches(p.UserName, "its own address", s.desiredValues(key, true), resourceValues(s.Dialect.users.mapping, r))
 	list, ok := r["groups"].([]any)
-	if !ok { // User.groups is not served by everybody
+	if !ok { // not all servers return User.groups
 		return nil
 	}
 	gotGroups := make(map[string]bool)
@@ -233,7 +235,7 @@ func (s *session) verifyUser(ctx context.Context, key int, wantGroups map[string
 	return nil
 }
 
-// deleteSimulated deletes everything of this made-up directory, and nothing else.
+// deleteSimulated deletes all users and groups of this run's generated directory, and leaves other resources alone.
 func (s *session) deleteSimulated(ctx context.Context, name string) error {
 	for _, path := range []string{groupsPath, usersPath} {
 		if path == groupsPath && !s.Dialect.SupportsGroups() {

@@ -17,47 +17,48 @@ import (
 	"domicile/internal/seal"
 )
 
-// httpBehavior is how a provider's requests look and how patient it is.
+// httpBehavior describes an IdP's request headers, timeouts and retries.
 type httpBehavior struct {
-	userAgent         string // User-Agent; empty: none at all
+	userAgent         string // empty to send no User-Agent
 	accept            string
-	contentType       string        // of bodies
-	alwaysContentType bool          // the Content-Type goes with requests without a body, too
-	headers           []parameter   // further headers
-	spaceAsPlus       bool          // blanks in queries are "+"
-	timeout           time.Duration // of one request
-	maxAttempts       int           // of one request, before the object has to wait for its next turn
-	retryDelay        time.Duration // before the second try; doubles
-	throttleDelay     time.Duration // after a 429 without Retry-After; 0: as after any other failure
-	ignoresRetryAfter bool          // to Retry-After
+	contentType       string        // Content-Type of request bodies
+	alwaysContentType bool          // also send Content-Type on requests without a body
+	headers           []parameter   // additional headers
+	spaceAsPlus       bool          // encode spaces in queries as "+"
+	timeout           time.Duration // timeout of each attempt
+	maxAttempts       int           // attempts per request before the task is deferred to the next round
+	retryDelay        time.Duration // delay before the first retry; doubles with each retry
+	throttleDelay     time.Duration // delay after a 429 without Retry-After; 0 uses the normal backoff
+	ignoresRetryAfter bool
 }
 
-// scimClient sends requests in one provider's manner: at most so many at once, at most so many a second.
+// scimClient sends requests with an IdP's HTTP behavior, and limits their concurrency and rate.
 type scimClient struct {
 	httpBehavior
 	base       string
 	token      seal.Secret
 	httpClient *http.Client
-	slots      chan struct{} // one is taken by each request under way
+	slots      chan struct{} // semaphore that limits the requests in flight
 	limiter    *rateLimiter
 	maxWait    time.Duration
 	stats      *requestStats
 }
 
-// response is what a server said at last.
+// response is the server's final response to a request, after any retries.
 type response struct {
 	status int
 	body   []byte
-	// retried: an earlier try ended without a clear answer, so that this one may be told about its own doing.
+	// retried is true if an earlier attempt ended without a definitive response. That attempt may have taken effect, so
+	// that a retried DELETE, for example, can get a 404.
 	retried bool
 }
 
-const maxResponseBytes = 128 << 20 // bytes
+const maxResponseBytes = 128 << 20
 
-// ok reports whether the server did what it was asked.
+// ok reports whether the status is 2xx.
 func (resp *response) ok() bool { return resp.status >= 200 && resp.status < 300 }
 
-// resource reads the body, which may be empty.
+// resource decodes the body as a JSON object. An empty body yields an empty resource.
 func (resp *response) resource() (resource, error) {
 	if len(resp.body) == 0 {
 		return resource{}, nil
@@ -69,7 +70,8 @@ func (resp *response) resource() (resource, error) {
 	return r, nil
 }
 
-// detail is the explanation of a SCIM error (RFC 7644 §3.12), or the start of what came in its place.
+// detail returns the type and detail of a SCIM error (RFC 7644 §3.12), or the start of the body if it is not a SCIM
+// error.
 func (resp *response) detail() string {
 	var e struct{ Detail, ScimType string }
 	if json.Unmarshal(resp.body, &e) == nil && e.Detail != "" {
@@ -78,11 +80,13 @@ func (resp *response) detail() string {
 	return string(resp.body[:min(len(resp.body), 120)])
 }
 
-// errUnavailable wraps what a later try may find better: no connection, no answer in time, 429 and 5xx.
+// errUnavailable marks temporary failures, which a retry may fix: connection errors, timeouts, and 429 or 5xx responses
+// other than 501.
 var errUnavailable = errors.New("the server did not do it")
 
-// send sends a request until there is a clear answer or the provider's patience ends (errUnavailable). A POST is sent once:
-// whether it may be sent again is for those to say who can look whether it was done.
+// send sends a request and retries until it gets a definitive response. If all attempts fail, the error wraps
+// errUnavailable. A POST is sent only once, because only the caller can check whether it took effect and decide whether
+// to retry.
 func (c *scimClient) send(ctx context.Context, r request) (response, error) {
 	retried := false
 	for attempt := 1; ; attempt++ {
@@ -108,7 +112,7 @@ func (c *scimClient) send(ctx context.Context, r request) (response, error) {
 	}
 }
 
-// waitForRetry waits before the next try: what the server asked for, or what the provider does by itself.
+// waitForRetry waits before the next attempt, for the delay that the server requested or for the IdP's own backoff.
 func (c *scimClient) waitForRetry(ctx context.Context, attempt int, retryAfter time.Duration) error {
 	return pause.For(ctx, c.backoff(attempt, retryAfter))
 }
@@ -121,7 +125,8 @@ func (c *scimClient) backoff(attempt int, retryAfter time.Duration) time.Duratio
 	return min(wait, c.maxWait)
 }
 
-// sendOnce sends a request one time. What is worth another try is an error, with the server's Retry-After where it sent one.
+// sendOnce makes a single attempt. If the request should be retried, it returns an error and the delay from
+// Retry-After, if any.
 func (c *scimClient) sendOnce(ctx context.Context, r request) (response, time.Duration, error) {
 	select {
 	case c.slots <- struct{}{}:
@@ -146,7 +151,8 @@ func (c *scimClient) sendOnce(ctx context.Context, r request) (response, time.Du
 	return resp, 0, nil
 }
 
-// parseRetryAfter is how long the server wants to be left alone; only whole seconds are understood (RFC 9110 §10.2.3 has dates, too).
+// parseRetryAfter returns the delay in the Retry-After header, or throttleDelay for a 429 without a usable header. It
+// supports only whole seconds, although RFC 9110 §10.2.3 also allows dates.
 func (c *scimClient) parseRetryAfter(status int, header http.Header) time.Duration {
 	if seconds, err := strconv.Atoi(header.Get("Retry-After")); err == nil && seconds > 0 {
 		return time.Duration(seconds) * time.Second
@@ -185,7 +191,7 @@ func (c *scimClient) roundTrip(ctx context.Context, r request) (response, http.H
 	return response{status: resp.StatusCode, body: raw}, resp.Header, nil
 }
 
-// setHeaders gives a request the provider's headers. An empty User-Agent keeps the client from naming itself.
+// setHeaders sets the IdP's headers on req. An empty User-Agent stops net/http from sending its default one.
 func (c *scimClient) setHeaders(req *http.Request) {
 	req.Header.Set("Authorization", "Bearer "+c.token.Reveal())
 	req.Header.Set("User-Agent", c.userAgent)
@@ -198,7 +204,8 @@ func (c *scimClient) setHeaders(req *http.Request) {
 	}
 }
 
-// readBody reads an answer. Who asks for gzip by name, as some providers do, must unpack it.
+// readBody reads and decompresses a response body. net/http does not decompress it if the request sets Accept-Encoding
+// explicitly, as some IdPs do.
 func readBody(resp *http.Response) ([]byte, error) {
 	var body io.Reader = resp.Body
 	if resp.Header.Get("Content-Encoding") == "gzip" {

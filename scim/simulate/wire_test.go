@@ -16,7 +16,7 @@ import (
 	"domicile/internal/seal"
 )
 
-// newTestClient speaks to a handler in a dialect's manner, with short waits.
+// newTestClient starts a server for h and returns a client for it that uses the given dialect, with short retry delays.
 func newTestClient(t *testing.T, dialect string, h http.HandlerFunc) *scimClient {
 	t.Helper()
 	server := httptest.NewServer(h)
@@ -32,7 +32,8 @@ func newTestClient(t *testing.T, dialect string, h http.HandlerFunc) *scimClient
 	}
 }
 
-// handlerSequence answers each request with the next of the given ways, and with the last one for ever.
+// handlerSequence serves each request with the next handler, and keeps using the last one after that. It counts the
+// requests in calls.
 func handlerSequence(calls *atomic.Int64, handlers ...http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.Copy(io.Discard, r.Body)
@@ -58,8 +59,8 @@ func TestClient_retriesTemporaryFailures(t *testing.T) {
 		method   string
 		handlers []http.HandlerFunc
 		calls    int64
-		status   int  // 0: unavailable
-		retried  bool // of the answer
+		status   int  // 0 if errUnavailable is expected
+		retried  bool // expected value of response.retried
 	}{
 		{"at once", "GET", []http.HandlerFunc{respondWith(200)}, 1, 200, false},
 		{"after 429 and 503", "PATCH", []http.HandlerFunc{busy, down, respondWith(204)}, 3, 204, true},
@@ -93,7 +94,7 @@ func TestClient_computesBackoff(t *testing.T) {
 		{"entra", 1, 0, 500 * time.Millisecond},
 		{"entra", 3, 0, 2 * time.Second},
 		{"entra", 3, 7 * time.Second, 7 * time.Second},
-		{"auth0", 1, 7 * time.Second, 250 * time.Millisecond}, // deaf to Retry-After
+		{"auth0", 1, 7 * time.Second, 250 * time.Millisecond}, // ignores Retry-After
 	} {
 		d, _ := FindDialect(c.dialect)
 		start := time.Now()
@@ -119,14 +120,14 @@ func TestClient_retriesAfterTimeout(t *testing.T) {
 	var calls atomic.Int64
 	release := make(chan struct{})
 	w := newTestClient(t, "auth0", handlerSequence(&calls, func(w http.ResponseWriter, r *http.Request) { <-release }, respondWith(200)))
-	t.Cleanup(func() { close(release) }) // before the server closes
+	t.Cleanup(func() { close(release) }) // runs before the server is closed
 	w.timeout = 30 * time.Millisecond
 	if a, err := w.send(t.Context(), newGet("/Users/1")); err != nil || a.status != 200 || !a.retried || calls.Load() != 2 {
 		t.Errorf("%d after %d requests, %v", a.status, calls.Load(), err)
 	}
 }
 
-// What goes over the wire besides the request itself, as each provider is known to send it.
+// Each dialect sends the headers that its IdP is known to send.
 func TestClient_sendsDialectHeaders(t *testing.T) {
 	for _, c := range []struct {
 		dialect    string
@@ -190,7 +191,7 @@ func TestRateLimiter_spacesRequests(t *testing.T) {
 	}
 }
 
-// A run that cannot begin says why at once, and sends nothing more.
+// If a run cannot start, it returns an error immediately and sends no further requests.
 func TestRun_failsEarly(t *testing.T) {
 	closed, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

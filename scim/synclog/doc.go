@@ -1,4 +1,4 @@
-// Package synclog writes to the ledger what the writes of an identity provider do not contain: refused requests, and when
-// tokens were used.
-// It never delays a request, and does not promise that everything survives the end of the process.
+// Package synclog records SCIM activity that an identity provider's own writes do not capture in the ledger: rejected
+// requests, and when each token was last used. Recording never delays a request. It is best effort, so buffered data
+// may be lost when the process exits.
 package synclog

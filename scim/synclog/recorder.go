@@ -14,63 +14,66 @@ import (
 	"domicile/internal/seal"
 )
 
-// Bounds of a Recorder.
+// Limits and timing of a Recorder.
 const (
-	maxFailures       = 2000     // rows that wait
-	flushThreshold    = 200      // rows that are not kept waiting for the next tick
-	maxBatchBytes     = 96 << 10 // of one command's rows, about; an entry of the log has room for one such command
-	failuresPerSecond = 20       // rows of one organization on one node; the rest is counted
-	maxUsedTokens     = 20_000   // tokens whose use is remembered at a time
+	maxFailures       = 2000     // maximum number of buffered rows
+	flushThreshold    = 200      // number of buffered rows that triggers an early flush
+	maxBatchBytes     = 96 << 10 // approximate limit per command; one such command fits in a log entry
+	failuresPerSecond = 20       // limit per organization and node; further rows are only counted
+	maxUsedTokens     = 20_000   // maximum number of tokens tracked at a time
 
 	recorderTick  = time.Second
 	ticksPerCycle = 60
-	// flushTimeout bounds a flush of Run. What it does not get through is sent again in a second, so it need not outlast an election.
+	// flushTimeout limits each flush in Run. Unsent commands are retried a second later, so the timeout does not need
+	// to outlast an election.
 	flushTimeout = 500 * time.Millisecond
 )
 
-// recorderActor is who wrote what no actor did.
+// recorderActor is the actor of the commands that the Recorder proposes.
 const recorderActor = "scim"
 
-// Recorder writes to the ledger what an identity provider's own writes do not include: when its tokens were used, and which
-// requests were refused. It collects these first, so that a request does not cause an extra write, and a provider that fails in
-// a loop does not fill the log. What it holds is lost when the process ends. All methods are safe for concurrent use, and on a
-// nil Recorder.
+// Recorder writes token usage and rejected SCIM requests to the ledger. It buffers them, so that a request does not
+// cause an extra write and an identity provider that fails in a loop does not flood the log. Buffered data is lost when
+// the process exits.
+//
+// All methods are safe for concurrent use. All except Run can be called on a nil Recorder.
 type Recorder struct {
 	proposer command.Proposer
 	now      func() time.Time
 	metrics  recorderMetrics
-	flushNow chan struct{} // has room for one: there is enough to flush early
+	flushNow chan struct{} // asks Run to flush early; capacity 1
 
-	mu            sync.Mutex // guards what follows; never held across a flush
+	mu            sync.Mutex // guards the fields below; never held during a flush
 	uses          map[directory.TokenID]*tokenUse
-	newUses       int // uses of tokens that were not reported lately
+	newUses       int // number of previously idle tokens with an unreported use
 	failures      map[directory.OrganizationID]*rowBuffer
-	buffered      int             // rows of all organizations
-	loggedLeftOut map[string]bool // what was passed over in this cycle and has its row
+	buffered      int             // buffered rows across all organizations
+	loggedLeftOut map[string]bool // sets of ignored names that were already logged in this cycle
 
-	flushMu sync.Mutex // guards what follows; held across a flush, so there is one at a time
+	flushMu sync.Mutex // serializes flushes and guards unsent
 	unsent  []command.Command
 }
 
-// tokenUse is the last use of a token. A token is reported at the end of each cycle in which it was used. A token that was
-// idle before may be reported early, where many come at once; then it is held until the cycle after that.
+// tokenUse is the most recent use of a token. It is reported at the end of each one-minute cycle in which the token was
+// used. A previously idle token may be reported early, for example if many tokens become active at once. It is then not
+// reported again until the end of the next cycle.
 type tokenUse struct {
 	command.TokenUse
-	isNew         bool // not reported in the last cycle
-	dirty         bool // used since it was reported
+	isNew         bool // the token was idle and has not been reported since
+	dirty         bool // used since it was last reported
 	reportedEarly bool // reported early in this cycle
 }
 
-// rowBuffer are the rows of one organization that wait, and its share of this second.
+// rowBuffer holds an organization's buffered rows and the state of its per-second limit.
 type rowBuffer struct {
 	rows           []directory.SyncRow
-	second         int64 // unix
-	count          int   // rows of that second
+	second         int64 // current one-second window, as Unix time
+	count          int   // rows accepted in that window
 	lastSuppressed directory.SyncRow
-	suppressed     int // rows over the share, the last of which is over
+	suppressed     int // number of rows over the limit
 }
 
-// NewRecorder makes a Recorder; reg may be nil. Nothing is written before Run or Flush.
+// NewRecorder returns a Recorder. reg may be nil. Nothing is written until Run or Flush is called.
 func NewRecorder(proposer command.Proposer, now func() time.Time, reg prometheus.Registerer) *Recorder {
 	return &Recorder{
 		proposer: proposer, now: now, metrics: newRecorderMetrics(reg), flushNow: make(chan struct{}, 1),
@@ -80,7 +83,7 @@ func NewRecorder(proposer command.Proposer, now func() time.Time, reg prometheus
 	}
 }
 
-// RecordUse notes that a token of the organization was used at a time from an address. It never blocks.
+// RecordUse records that an organization's token was used at the given time from the given IP address. It never blocks.
 func (r *Recorder) RecordUse(org directory.OrganizationID, token directory.TokenID, at directory.Time, ip string) {
 	if r == nil {
 		return
@@ -104,7 +107,8 @@ func (r *Recorder) RecordUse(org directory.OrganizationID, token directory.Token
 	}
 }
 
-// FlushNewUses has the uses of tokens that were idle written now, and not within a minute. It never blocks.
+// FlushNewUses asks Run to write the uses of previously idle tokens now instead of at the end of the minute. It never
+// blocks.
 func (r *Recorder) FlushNewUses() {
 	if r == nil {
 		return
@@ -117,9 +121,10 @@ func (r *Recorder) FlushNewUses() {
 	}
 }
 
-// Add puts a row into the organization's sync log, of a failure or of what was passed over. The latter has one row a cycle,
-// since a provider may send the same for everybody. A row without a time gets the present one. Add never blocks: over the
-// bounds, rows are only counted.
+// Add buffers a row for the organization's sync log. The row describes either a failure or parts of a request that were
+// ignored. Rows of the second kind are deduplicated within a cycle, because an identity provider may send the same
+// unknown attributes for every user. If the row has no time, the current time is used. Add never blocks. Rows that
+// exceed the limits are only counted.
 func (r *Recorder) Add(org directory.OrganizationID, row directory.SyncRow) {
 	if r == nil {
 		return
@@ -143,7 +148,7 @@ func (r *Recorder) Add(org directory.OrganizationID, row directory.SyncRow) {
 		f.second, f.count = second, 0
 	}
 	limit := failuresPerSecond
-	if row.FailedDeactivation() { // Other failures must not crowd these out.
+	if row.FailedDeactivation() { // reserve room so that other failures cannot crowd these out
 		limit *= 2
 	}
 	switch {
@@ -159,7 +164,8 @@ func (r *Recorder) Add(org directory.OrganizationID, row directory.SyncRow) {
 	}
 }
 
-// markLeftOut reports whether a row of this cycle says already that these names were left out.
+// markLeftOut marks a set of ignored names as logged for the organization, and reports whether it was already logged in
+// this cycle.
 func (r *Recorder) markLeftOut(org directory.OrganizationID, names []string) bool {
 	key := string(org) + "\n" + strings.Join(names, "\n")
 	logged := r.loggedLeftOut[key]
@@ -169,7 +175,7 @@ func (r *Recorder) markLeftOut(org directory.OrganizationID, names []string) boo
 	return logged
 }
 
-// requestFlush asks Run for a flush before its time.
+// requestFlush asks Run to flush before the next tick.
 func (r *Recorder) requestFlush() {
 	select {
 	case r.flushNow <- struct{}{}:
@@ -177,8 +183,8 @@ func (r *Recorder) requestFlush() {
 	}
 }
 
-// Run flushes failures every second and uses every minute, or sooner when many wait, until ctx ends. What came since then is for
-// the last Flush.
+// Run flushes rows every second and token uses every minute, or sooner if many are buffered, until ctx is done. Call
+// Flush afterward to write the remaining data.
 func (r *Recorder) Run(ctx context.Context) {
 	flush := func(endOfCycle bool) {
 		ctx, cancel := context.WithTimeout(ctx, flushTimeout)
@@ -200,15 +206,17 @@ func (r *Recorder) Run(ctx context.Context) {
 	}
 }
 
-// Flush writes what waits as at the end of a cycle. Like every write it waits for a leader, for some seconds and no longer than ctx.
+// Flush writes the buffered data, as at the end of a cycle. Like any write, it waits up to a few seconds for a leader,
+// or until ctx is done.
 func (r *Recorder) Flush(ctx context.Context) {
 	if r != nil {
 		r.flush(ctx, true)
 	}
 }
 
-// flush sends what is due; at the end of a cycle that is every use. What the ledger cannot take now is sent again under the
-// same request id before anything newer, so that no row is written twice while the ledger remembers it.
+// flush sends the data that is due, which includes the token uses if endOfCycle is true. Commands that the ledger could
+// not accept earlier are retried first, with the same request ID, so that no row is written twice as long as the ledger
+// remembers that ID.
 func (r *Recorder) flush(ctx context.Context, endOfCycle bool) {
 	r.flushMu.Lock()
 	defer r.flushMu.Unlock()
@@ -219,7 +227,7 @@ func (r *Recorder) flush(ctx context.Context, endOfCycle bool) {
 	r.send(ctx)
 }
 
-// send proposes the commands in order and reports whether all are gone.
+// send proposes the unsent commands in order and reports whether none are left.
 func (r *Recorder) send(ctx context.Context) bool {
 	for len(r.unsent) > 0 {
 		c := r.unsent[0]
@@ -230,7 +238,7 @@ func (r *Recorder) send(ctx context.Context) bool {
 			return false
 		}
 		outcome := "ok"
-		if err != nil { // the organization is gone, say
+		if err != nil { // for example, the organization was deleted
 			outcome = "refused"
 		}
 		r.metrics.countFlush(c, outcome)
@@ -241,7 +249,7 @@ func (r *Recorder) send(ctx context.Context) bool {
 	return true
 }
 
-// releaseRows frees the space of the rows in a command that was sent.
+// releaseRows subtracts the rows of a sent command from the number of buffered rows.
 func (r *Recorder) releaseRows(c command.Command) {
 	rows, ok := c.Payload.(*command.AppendSyncLog)
 	if !ok {
@@ -252,7 +260,7 @@ func (r *Recorder) releaseRows(c command.Command) {
 	r.buffered -= len(rows.Rows)
 }
 
-// enqueueDue makes commands of what is due.
+// enqueueDue turns the data that is due into commands and appends them to unsent.
 func (r *Recorder) enqueueDue(endOfCycle bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -281,8 +289,9 @@ func (r *Recorder) enqueueRows() {
 	}
 }
 
-// summarizeSuppressed says in the last row how many more there were. Where that row is gone already, the last of those that were over
-// gets its place in the next second.
+// summarizeSuppressed appends the number of suppressed rows to the detail of the last buffered row. If all rows have
+// already been flushed, it waits for the next one-second window and then buffers the last suppressed row to carry the
+// count.
 func (r *Recorder) summarizeSuppressed(f *rowBuffer, second int64) {
 	if f.suppressed == 0 {
 		return
@@ -301,7 +310,7 @@ func (r *Recorder) summarizeSuppressed(f *rowBuffer, second int64) {
 	f.lastSuppressed, f.suppressed = directory.SyncRow{}, 0
 }
 
-// appendSuppressedCount appends a count to a detail; the detail gives way.
+// appendSuppressedCount appends a count to detail, and truncates detail if the result would exceed maxDetail.
 func appendSuppressedCount(detail string, n int) string {
 	suffix := fmt.Sprintf(" (and %d more like it)", n)
 	if limit := maxDetail - len(suffix); len(detail) > limit {
@@ -310,10 +319,10 @@ func appendSuppressedCount(detail string, n int) string {
 	return detail + suffix
 }
 
-// maxDetail is what the ledger keeps of a row's detail, in bytes.
+// maxDetail is the maximum length of a row's detail in the ledger, in bytes.
 const maxDetail = 500
 
-// batchLen counts the first rows that fit into a command.
+// batchLen returns the number of leading rows that fit in one command.
 func batchLen(rows []directory.SyncRow) int {
 	size := 0
 	for i := range rows {
@@ -334,7 +343,7 @@ func (r *Recorder) enqueueUses(endOfCycle bool) {
 			uses = append(uses, use.TokenUse)
 			use.dirty, use.isNew, use.reportedEarly = false, false, !endOfCycle
 		case endOfCycle && !use.dirty && !use.reportedEarly:
-			delete(r.uses, id) // idle for a cycle
+			delete(r.uses, id) // the token was idle for a whole cycle
 		case endOfCycle:
 			use.reportedEarly = false
 		}
@@ -353,7 +362,7 @@ func (r *Recorder) enqueue(org directory.OrganizationID, p command.Payload) {
 	})
 }
 
-// What is recorded, as labels.
+// Values of the "what" metric label.
 const (
 	labelUse     = "use"
 	labelFailure = "failure"
@@ -375,7 +384,7 @@ func newRecorderMetrics(reg prometheus.Registerer) recorderMetrics {
 			Help: "Commands that record token uses and failures, by what (use, failure) and outcome (ok, refused, failed: sent again).",
 		}, []string{"what", "outcome"}),
 	}
-	for _, what := range []string{labelUse, labelFailure} { // so that an alert sees the first one too
+	for _, what := range []string{labelUse, labelFailure} { // start at 0, so that alerts see the first increase
 		m.countDropped(what, 0)
 	}
 	if reg != nil {

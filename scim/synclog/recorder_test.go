@@ -16,7 +16,7 @@ import (
 	"domicile/internal/seal"
 )
 
-// spyLedger is a ledger that remembers what was proposed to it.
+// spyLedger is a test ledger that records the commands that are proposed to it.
 type spyLedger struct {
 	*fsmtest.Ledger
 	t testing.TB
@@ -41,7 +41,7 @@ func newSpyLedger(t testing.TB, organizations ...directory.OrganizationID) *spyL
 	return a
 }
 
-// takeCommands returns the commands since it was last asked.
+// takeCommands returns the commands that were proposed since the last call.
 func (a *spyLedger) takeCommands() []command.Command {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -59,7 +59,7 @@ func (a *spyLedger) rows(org directory.OrganizationID) []*directory.SyncRow {
 	return rows // newest first
 }
 
-// manualRecorder is a recorder whose clock stands still until it is moved, and that flushes only when it is told.
+// manualRecorder is a Recorder whose clock and flushes are controlled by the test.
 type manualRecorder struct {
 	*Recorder
 	*spyLedger
@@ -72,7 +72,7 @@ func newManualRecorder(t testing.TB, organizations ...directory.OrganizationID) 
 	return s
 }
 
-// tick flushes as Run does every second.
+// tick flushes as Run does every second, and advances the clock by one second.
 func (s *manualRecorder) tick() { s.flush(s.t.Context(), false); s.Advance(time.Second) }
 
 func failureRow(n int) directory.SyncRow {
@@ -105,7 +105,8 @@ func TestRecorder_writesFailuresOnFlush(t *testing.T) {
 	}
 }
 
-// TestRecorder_limitsRowsPerOrganization: an organization gets so many rows a second, and a count of the rest; its neighbour is not touched.
+// Each organization gets a limited number of rows per second, plus a count of the rest. Other organizations are not
+// affected.
 func TestRecorder_limitsRowsPerOrganization(t *testing.T) {
 	s := newManualRecorder(t, "acme", "globex")
 	for i := range 100 {
@@ -120,7 +121,8 @@ func TestRecorder_limitsRowsPerOrganization(t *testing.T) {
 	if len(s.rows("globex")) != 1 {
 		t.Error("globex lacks its row")
 	}
-	// The next second begins anew. Those that come when the second's rows are gone are told of in the second after.
+	// The limit resets in the next second. Rows that are suppressed after that second's rows were flushed are reported
+	// in the following second.
 	for i := range failuresPerSecond {
 		s.Add("acme", failureRow(i))
 	}
@@ -141,7 +143,6 @@ func TestRecorder_limitsRowsPerOrganization(t *testing.T) {
 	}
 }
 
-// TestRecorder_limitsBufferAndCommandSize: what waits is bounded, and so is each command.
 func TestRecorder_limitsBufferAndCommandSize(t *testing.T) {
 	s := newManualRecorder(t)
 	s.SetUnavailable(true)
@@ -159,7 +160,7 @@ func TestRecorder_limitsBufferAndCommandSize(t *testing.T) {
 	}
 	s.SetUnavailable(false)
 	s.takeCommands()
-	for s.buffered > 0 { // a busy machine needs more than one, and sends a command again that was cut off
+	for s.buffered > 0 { // a busy machine may need several ticks and resend a command
 		s.tick()
 	}
 	rows, sent := 0, map[command.RequestID]bool{}
@@ -177,7 +178,7 @@ func TestRecorder_limitsBufferAndCommandSize(t *testing.T) {
 	}
 }
 
-// TestRecorder_logsIgnoredNamesOncePerCycle: a provider that sends the same for everybody has one row a cycle for what is left out of it.
+// If an identity provider sends the same unknown attributes for every user, only one row is logged per cycle.
 func TestRecorder_logsIgnoredNamesOncePerCycle(t *testing.T) {
 	s := newManualRecorder(t, "acme", "globex")
 	addIgnored := func(org directory.OrganizationID, names ...string) {
@@ -200,7 +201,7 @@ func TestRecorder_logsIgnoredNamesOncePerCycle(t *testing.T) {
 	}
 }
 
-// TestRecorder_retriesWithoutDuplicates: what the ledger could not take is kept, and what it took without saying so is not written twice.
+// Rows are kept while the ledger is unavailable, and are not written twice if a response is lost.
 func TestRecorder_retriesWithoutDuplicates(t *testing.T) {
 	s := newManualRecorder(t, "acme")
 	s.SetUnavailable(true)
@@ -225,7 +226,7 @@ func createToken(a *spyLedger, org directory.OrganizationID, id string) {
 	}}})
 }
 
-// countUses counts the uses in commands.
+// countUses returns the total number of token uses in the commands.
 func countUses(t *testing.T, commands []command.Command) int {
 	t.Helper()
 	n := 0
@@ -250,7 +251,7 @@ func TestRecorder_writesLatestTokenUse(t *testing.T) {
 		s.RecordUse("acme", "one", at+directory.Time(i), fmt.Sprintf("192.0.2.%d", i%250))
 	}
 	s.RecordUse("globex", "two", at+5, "2001:db8::1")
-	s.RecordUse("globex", "two", at, "192.0.2.1") // older
+	s.RecordUse("globex", "two", at, "192.0.2.1") // older than the previous use
 	s.tick()
 	if commands := s.takeCommands(); len(commands) != 0 {
 		t.Errorf("%d commands before the minute is over", len(commands))
@@ -270,7 +271,7 @@ func TestRecorder_writesLatestTokenUse(t *testing.T) {
 	}
 }
 
-// TestRecorder_reportsManyTokensEarly: where many tokens are used they are reported early, and then not again before a minute is over.
+// If many tokens become active, they are reported early, and then not again until the end of the next cycle.
 func TestRecorder_reportsManyTokensEarly(t *testing.T) {
 	s := newManualRecorder(t)
 	use := func(n int, at directory.Time) {
@@ -295,7 +296,7 @@ func TestRecorder_reportsManyTokensEarly(t *testing.T) {
 	}
 	use(command.MaxTokenUses+1, 3)
 	s.tick()
-	s.flush(t.Context(), true) // the minute in which they were reported already
+	s.flush(t.Context(), true) // ends the cycle in which they were already reported
 	if commands := s.takeCommands(); len(commands) != 0 {
 		t.Errorf("reported again: %d", countUses(t, commands))
 	}
@@ -312,7 +313,7 @@ func TestRecorder_reportsManyTokensEarly(t *testing.T) {
 	}
 }
 
-// leaderlessLedger is a ledger that has no leader for three seconds.
+// leaderlessLedger delays each proposal by three seconds, as if an election were in progress.
 type leaderlessLedger struct{ *spyLedger }
 
 func (e leaderlessLedger) Propose(ctx context.Context, c command.Command) (command.Result, error) {
@@ -324,8 +325,7 @@ func (e leaderlessLedger) Propose(ctx context.Context, c command.Command) (comma
 	}
 }
 
-// TestRecorder_flushWaitsForLeader: what waits when a node stops is written once the region has a leader, or given up when the node has
-// to go.
+// At shutdown, buffered rows are written once the region has a leader, or dropped if the deadline passes first.
 func TestRecorder_flushWaitsForLeader(t *testing.T) {
 	for timeout, want := range map[time.Duration]int{time.Minute: 1, time.Second: 0} {
 		synctest.Test(t, func(t *testing.T) {
@@ -343,7 +343,7 @@ func TestRecorder_flushWaitsForLeader(t *testing.T) {
 	}
 }
 
-// TestRecorder_flushesInBackground: flushes come by themselves, and the last one takes what is left.
+// Run flushes periodically, and a final Flush writes the remaining data.
 func TestRecorder_flushesInBackground(t *testing.T) {
 	a := newSpyLedger(t, "acme")
 	createToken(a, "acme", "one")

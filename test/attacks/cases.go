@@ -5,33 +5,35 @@ import (
 	"strconv"
 )
 
-// attack is something that worked on a product of this kind, and the tests that show that it does not work here.
+// attack describes an attack that has worked against a similar product, and lists the tests that show that it fails
+// against Domicile.
 type attack struct {
 	title string
 	tests []testRef
 }
 
-// The packages that have tests of attacks.
+// Packages that contain attack tests.
 const (
 	cluster    = "cluster"
 	connection = "admin/connection"
 	egress     = "internal/egress"
 	e2e        = "test/e2e" // real processes: three nodes, or two regions
-	httpapi    = "httpapi"  // two nodes over one ledger, a real provider and browser
+	httpapi    = "httpapi"  // two nodes that share a ledger, with a real identity provider and browser
 	oidc       = "oidc"
 )
 
-// responseTests are subtests about what a provider answers in a sign-in, which begin with the number of the attack.
+// responseTests refers to the subtests that check an identity provider's responses during sign-in. Their names start
+// with the number of the attack.
 func responseTests(number, minCount int) testRef {
 	return testRef{httpapi, fmt.Sprintf("TestAttacks_idpResponses/%02d_", number), minCount}
 }
 
-// discoveryTests is the same of its discovery document.
+// discoveryTests is like responseTests, but for the identity provider's discovery document.
 func discoveryTests(number, minCount int) testRef {
 	return testRef{httpapi, fmt.Sprintf("TestAttacks_discovery/%02d_", number), minCount}
 }
 
-// cases are the attacks by number; the numbers are stable names.
+// cases lists the attacks by number. Test names contain these numbers, so do not renumber them.
 var cases = [...]attack{
 	1:  {"unsigned token, or signed with the public key as a shared secret", []testRef{responseTests(1, 3)}},
 	2:  {"token signed with the key of another tenant's provider under the same kid", []testRef{responseTests(2, 4)}},
@@ -152,7 +154,7 @@ var cases = [...]attack{
 	60: {"clock of a node 90 seconds off", []testRef{{cluster, "TestAttack60_follower", 2}, {cluster, "TestAttack60_leader", 2}}},
 }
 
-// attackRows is a line for each attack.
+// attackRows returns one report row for each attack.
 func attackRows() []row {
 	var rows []row
 	for n, a := range cases {

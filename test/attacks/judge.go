@@ -7,14 +7,14 @@ import (
 	"strings"
 )
 
-// testRef is what a line rests on: a test that has to run and to pass with all that is below it.
+// testRef identifies a test that must run and pass, along with all its subtests, for a row to pass.
 type testRef struct {
-	pkg      string // the package, below the module
-	test     string // the name, or the beginning of some that ends in "_"
-	minCount int    // how many tests, those with others below them not counted, there are at least; 0: one
+	pkg      string // package path relative to the module root
+	test     string // test name, or a name prefix if it ends in "_"
+	minCount int    // minimum number of leaf tests; 0 means 1
 }
 
-// matches reports whether a test belongs to the proof.
+// matches reports whether ref includes the named test.
 func (ref testRef) matches(name string) bool {
 	fullName := ref.pkg + " " + ref.test
 	if strings.HasSuffix(fullName, "_") {
@@ -23,13 +23,13 @@ func (ref testRef) matches(name string) bool {
 	return name == fullName || strings.HasPrefix(name, fullName+"/")
 }
 
-// row is a line of a table.
+// row is one attack or module in the report.
 type row struct {
 	name, title string
 	tests       []testRef
 }
 
-// rowResult is what became of a row's tests.
+// rowResult summarizes the results of a row's tests.
 type rowResult struct {
 	passed, failed int
 	missing        []string
@@ -47,7 +47,8 @@ func (r rowResult) String() string {
 	return fmt.Sprintf("ok    %d", r.passed)
 }
 
-// evaluate counts the tests of a row. One that stands over others counts only where it failed and none of them did.
+// evaluate counts the passed and failed tests of a row. A parent test is counted only if it failed and none of its
+// subtests did.
 func (tr *testResults) evaluate(r row) rowResult {
 	var result rowResult
 	for _, ref := range r.tests {
@@ -74,10 +75,10 @@ func (tr *testResults) evaluate(r row) rowResult {
 	return result
 }
 
-// testNamePattern is how a test says which attack or module it is about.
+// testNamePattern extracts the attack number or module name from a test name.
 var testNamePattern = regexp.MustCompile(`(?:TestAttack|/)(\d\d)_|/(oidcc-[^/]+)`)
 
-// unlistedTests are the tests that are named after an attack or a module, and are in none of its lines.
+// unlistedTests returns the tests that are named after an attack or a module but are not listed in its rows.
 func (tr *testResults) unlistedTests() []string {
 	known := map[string][]testRef{}
 	for _, r := range attackRows() {

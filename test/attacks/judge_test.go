@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// parseResults reads a run in which these tests passed, in the order of go test: those above others come after them.
+// parseResults builds test results from lines of the form "action package test". As in the output of go test, parent
+// tests must follow their subtests.
 func parseResults(t *testing.T, lines ...string) *testResults {
 	t.Helper()
 	var text strings.Builder
@@ -55,7 +56,7 @@ func TestEvaluate_countsLeafTests(t *testing.T) {
 	}
 }
 
-// A test that is named after an attack and that no line asks for would not be missed.
+// A test that is named after an attack must be listed in a row. Otherwise it could be deleted without failing the run.
 func TestUnlistedTests_findsTestsWithoutARow(t *testing.T) {
 	results := parseResults(t,
 		"pass httpapi TestAttack20_replay", "pass oidc TestAttack20_replay", "pass httpapi TestAttack99_new", "pass httpapi TestAttack_prefetch",
@@ -72,7 +73,7 @@ func TestUnlistedTests_findsTestsWithoutARow(t *testing.T) {
 	}
 }
 
-// Numbers are stable names, and each has a title of its own and a proof.
+// Every attack number must have a unique title and at least one test.
 func TestCases_haveUniqueTitlesAndTests(t *testing.T) {
 	titles := map[string]bool{}
 	for _, r := range attackRows() {

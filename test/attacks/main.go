@@ -37,7 +37,8 @@ func run(ctx context.Context) error {
 	return errors.Join(report(os.Stdout, results), err)
 }
 
-// report shows the tables, what is missing of them and what failed, and is an error unless all is well.
+// report prints the result tables, followed by the missing, unlisted and failed tests. It returns an error if there are
+// any such tests.
 func report(out io.Writer, results *testResults) error {
 	var missing []string
 	certified, modules := 0, 0
@@ -79,7 +80,7 @@ func report(out io.Writer, results *testResults) error {
 	return nil
 }
 
-// event is a line of go test -json.
+// event is one line of output from go test -json.
 type event struct {
 	Action  string
 	Package string
@@ -87,11 +88,11 @@ type event struct {
 	Output  string
 }
 
-// testResults holds what became of the tests. Their names are the package and the name, as in "oidc TestX/case".
+// testResults holds the results of a test run. Tests are identified by package and name, as in "oidc TestX/case".
 type testResults struct {
-	passed      map[string]bool             // false: failed or was skipped
-	hasSubtests map[string]bool             // has tests below it
-	output      map[string]*strings.Builder // of those that have not passed
+	passed      map[string]bool             // false if the test failed or was skipped
+	hasSubtests map[string]bool             // true for parent tests
+	output      map[string]*strings.Builder // output of the tests that have not passed
 	failed      []string
 }
 
@@ -130,11 +131,11 @@ func (tr *testResults) record(e event) {
 		return
 	}
 	if e.Test == "" {
-		return // a whole package
+		return // the event is for a whole package
 	}
 	tr.passed[name] = e.Action == "pass"
 	for i, c := range name {
-		if c == '/' && strings.Contains(name[:i], " ") { // not of the package
+		if c == '/' && strings.Contains(name[:i], " ") { // ignore slashes in the package path
 			tr.hasSubtests[name[:i]] = true
 		}
 	}

@@ -1,9 +1,10 @@
 package main
 
-// plan is one of the relying-party test plans of the OpenID Foundation that apply: code flow, discovery, form post, logout.
+// plan is one of the OpenID Foundation's relying-party test plans that apply to Domicile, which cover the code flow,
+// discovery, form post and logout.
 type plan struct {
 	name    string
-	test    string // of httpapi; the modules are its subtests, by their names
+	test    string // test in httpapi that has a subtest named after each module
 	modules []string
 }
 
@@ -78,7 +79,7 @@ var plans = []plan{
 	}},
 }
 
-// rows is a line for each module.
+// rows returns one report row for each module of the plan.
 func (p plan) rows() []row {
 	rows := make([]row, len(p.modules))
 	for i, module := range p.modules {

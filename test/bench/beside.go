@@ -10,11 +10,12 @@ import (
 	"text/tabwriter"
 )
 
-// products are the regions of one run: that of -binary, then that of -beside, if there is one. They take turns at each row, because the
-// machine's speed changes from one minute to the next.
+// products holds the regions under test: first the one that runs -binary, then the one that runs -beside, if that flag
+// is set. The regions take turns on each row, because the machine's speed changes from minute to minute.
 type products []*product
 
-// startProducts returns what it has started, also with an error.
+// startProducts starts a region for each binary. Even on error, it returns the regions that it started so that the
+// caller can close them.
 func startProducts(ctx context.Context, s settings, dir string, users int) (all products, err error) {
 	for i, binary := range slices.DeleteFunc([]string{s.binary, s.beside}, func(path string) bool { return path == "" }) {
 		p, err := startProduct(ctx, binary, filepath.Join(dir, strconv.Itoa(i)), users)
@@ -35,7 +36,7 @@ func (all products) close() {
 	}
 }
 
-// each stops at the first error.
+// each calls measure for each product and stops at the first error.
 func (all products) each(measure func(*product) error) error {
 	for _, p := range all {
 		if err := measure(p); err != nil {
@@ -45,13 +46,14 @@ func (all products) each(measure func(*product) error) error {
 	return nil
 }
 
-// rotate lets another one go first in each round: the second one meets the garbage and the snapshots of the first.
+// rotate returns the products in the order for the given round. The order alternates because the product that runs
+// second is slowed by the garbage collection and snapshots of the first.
 func (all products) rotate(round int) products {
 	first := round % len(all)
 	return slices.Concat(all[first:], all[:first])
 }
 
-// cost is the time or memory that a region needed for a row, in each round.
+// cost records the time or memory that a region used for one row in each round.
 type cost struct {
 	row    string
 	rounds []float64
@@ -65,10 +67,10 @@ func (p *product) recordCost(row string, value float64) {
 	p.costs[i].rounds = append(p.costs[i].rounds, value)
 }
 
-// comparisonGoal allows a row to be dearer by a tenth.
+// comparisonGoal allows a row to cost 10% more than in the other release.
 var comparisonGoal = goal{max: 1.1}
 
-// compare prints, for each row that both have, the cost of the first region by that of the second.
+// compare prints the ratio of the first region's cost to the second region's, for each row that was measured in both.
 func (all products) compare(w io.Writer) {
 	if len(all) < 2 {
 		return

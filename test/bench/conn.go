@@ -9,7 +9,8 @@ import (
 	"strconv"
 )
 
-// conn is one kept HTTP/1.1 connection with as little client work as possible, because client and servers share the cores.
+// conn is a persistent HTTP/1.1 client connection. It does as little work as possible, because the clients share the
+// CPU cores with the servers.
 type conn struct {
 	address string
 	net     net.Conn
@@ -17,7 +18,7 @@ type conn struct {
 	body    []byte
 }
 
-// do sends a finished request and gives status and body; the body is valid until the next call.
+// do sends a serialized request and returns the response status and body. The body is valid until the next call.
 func (c *conn) do(request []byte) (int, []byte, error) {
 	if c.net == nil {
 		netConn, err := net.Dial("tcp", c.address)
@@ -115,7 +116,7 @@ func (c *conn) appendBody(n int64) error {
 	return err
 }
 
-// formatRequest makes the bytes of one HTTP request.
+// formatRequest serializes an HTTP request.
 func formatRequest(method, host, path, token string, body []byte) []byte {
 	var b bytes.Buffer
 	fmt.Fprintf(&b, "%s %s HTTP/1.1\r\nHost: %s\r\n", method, path, host)

@@ -1,4 +1,6 @@
-// Command bench measures a three-node region of real processes beside three yardsticks on the same machine in the same run:
-// a bare gin handler, the bare consensus stack and etcd. Rounds are interleaved and judged by ratios, because machines are
-// noisy. It is a module of its own, so that etcd's client stays out of the product's go.mod.
+// Command bench measures a region of three real node processes against three baselines that run on the same machine: a
+// bare gin handler, the bare Raft library and etcd. Because machines are noisy, the rounds are interleaved and the
+// results are compared as ratios.
+//
+// The command is a separate module to keep the etcd client out of Domicile's go.mod.
 package main

@@ -14,7 +14,8 @@ import (
 	"go.uber.org/zap"
 )
 
-// The etcd yardstick is Debian's etcd-server: three processes with their defaults, put of 1 KB through its Go client.
+// etcd is the etcd baseline: three processes of Debian's etcd-server with default settings. The benchmark puts 1 KB
+// values through etcd's Go client.
 type etcd struct {
 	commands []*exec.Cmd
 	clients  []*clientv3.Client
@@ -52,7 +53,7 @@ func startEtcd(ctx context.Context, dir string, ports []string) (*etcd, error) {
 	return e, e.connect(ctx, endpoints)
 }
 
-// connect opens one client per node; callers are spread over them, like the product's.
+// connect opens one client per node. Callers are spread across the nodes, as they are for Domicile.
 func (e *etcd) connect(ctx context.Context, endpoints []string) error {
 	for _, endpoint := range endpoints {
 		c, err := clientv3.New(clientv3.Config{Endpoints: []string{endpoint}, DialTimeout: 10 * time.Second, Logger: zap.NewNop()})

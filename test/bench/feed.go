@@ -17,19 +17,19 @@ import (
 
 const (
 	feedUsers   = 2_000
-	feedTrials  = 500   // of a change and its webhook
-	feedBacklog = 3_000 // people whose events wait for a webhook that was paused
+	feedTrials  = 500   // number of webhook latency measurements
+	feedBacklog = 3_000 // number of users created while the webhook is paused
 	longPolls   = 1_000
 )
 
-// feedBench is an application that a webhook tells of new people.
+// feedBench is an application that receives a webhook for each new user.
 type feedBench struct {
 	*product
 	mu       sync.Mutex
-	arrivals map[string]time.Time // by id of the person
+	arrivals map[string]time.Time // arrival time of each event, by user ID
 }
 
-// ServeHTTP takes an event.
+// ServeHTTP records the arrival time of a webhook event.
 func (f *feedBench) ServeHTTP(_ http.ResponseWriter, r *http.Request) {
 	var event api.Event
 	if json.NewDecoder(r.Body).Decode(&event) != nil || event.User == nil {
@@ -40,7 +40,7 @@ func (f *feedBench) ServeHTTP(_ http.ResponseWriter, r *http.Request) {
 	f.arrivals[event.User.ID] = time.Now()
 }
 
-// await waits for the events of people, and returns when each came.
+// await waits for the events of the given users and returns their arrival times.
 func (f *feedBench) await(ctx context.Context, userIDs []string) ([]time.Time, error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
@@ -64,7 +64,7 @@ func (f *feedBench) await(ctx context.Context, userIDs []string) ([]time.Time, e
 	}
 }
 
-// measureFeed prints how long changes take to a webhook, how many events it takes in a second, and what long polls cost.
+// measureFeed prints the latency and throughput of webhooks, and the cost of idle long polls.
 func measureFeed(ctx context.Context, w io.Writer, p *product) error {
 	f := &feedBench{product: p, arrivals: make(map[string]time.Time)}
 	receiver := httptest.NewServer(f)
@@ -81,7 +81,7 @@ func measureFeed(ctx context.Context, w io.Writer, p *product) error {
 	return errors.Join(f.measureLatency(ctx, w), pause(true), f.measureThroughput(ctx, w, func() error { return pause(false) }), f.measureLongPolls(ctx, w))
 }
 
-// measureLatency creates one person after the other.
+// measureLatency creates users one at a time and prints the delay between each response and its webhook.
 func (f *feedBench) measureLatency(ctx context.Context, w io.Writer) error {
 	c := &conn{address: f.host(0)}
 	latencies := make([]time.Duration, feedTrials)
@@ -95,14 +95,14 @@ func (f *feedBench) measureLatency(ctx context.Context, w io.Writer) error {
 		if err != nil {
 			return err
 		}
-		latencies[i] = max(0, arrivals[0].Sub(responded)) // it may come before the answer
+		latencies[i] = max(0, arrivals[0].Sub(responded)) // the webhook may arrive before the response
 	}
 	slices.Sort(latencies)
 	_, err := fmt.Fprintf(w, "from a change's answer to its webhook: p50 %.1f ms, p99 %.1f ms\n", ms(latencies[feedTrials/2]), ms(latencies[feedTrials*99/100]))
 	return err
 }
 
-// measureThroughput lets a webhook go on that was paused while many people were created.
+// measureThroughput creates many users while the webhook is paused, resumes it, and prints the delivery rate.
 func (f *feedBench) measureThroughput(ctx context.Context, w io.Writer, resume func() error) error {
 	userIDs, err := f.populate(feedBacklog)
 	if err != nil {
@@ -120,7 +120,7 @@ func (f *feedBench) measureThroughput(ctx context.Context, w io.Writer, resume f
 	return err
 }
 
-// measureLongPolls lets many wait for events while nothing happens.
+// measureLongPolls prints the CPU time and memory used by many long polls while there are no events.
 func (f *feedBench) measureLongPolls(ctx context.Context, w io.Writer) error {
 	cpuTime := cpuTimer(f.pids)
 	resident := func() (all int64) {
@@ -141,7 +141,7 @@ func (f *feedBench) measureLongPolls(ctx context.Context, w io.Writer) error {
 		waiting.Go(func() {
 			c := &conn{address: f.host(i)}
 			path := "/api/v1/organizations/" + f.org.ID + "/events?after=latest&wait=30"
-			_, _, _ = c.do(formatRequest(http.MethodGet, c.address, path, f.Operator, nil)) // what it costs is measured, not what comes
+			_, _, _ = c.do(formatRequest(http.MethodGet, c.address, path, f.Operator, nil)) // only the cost matters, so ignore the response
 		})
 	}
 	time.Sleep(idleSettleTime / 2)

@@ -22,7 +22,7 @@ func measureFiles(ctx context.Context, w io.Writer, p *product) error {
 	return os.Remove(backup)
 }
 
-// totalSize adds up the files at a path. Those that vanish meanwhile do not count.
+// totalSize returns the total size of the files under path. It ignores files that are deleted during the walk.
 func totalSize(path string) (size int64) {
 	_ = filepath.Walk(path, func(_ string, file fs.FileInfo, err error) error {
 		if err == nil {

@@ -14,7 +14,8 @@ import (
 	"domicile/internal/pause"
 )
 
-// The gin yardstick is this same program in another process: one handler that answers 1 KB.
+// ginBaseline is the argument that makes this program run as the gin baseline, a separate process with a single handler
+// that returns 1 KB.
 const ginBaseline = "yardstick-gin"
 
 func serveGin(address string) error {
@@ -25,7 +26,7 @@ func serveGin(address string) error {
 	return http.ListenAndServe(address, engine)
 }
 
-// startBaseline runs this program again as a yardstick that listens on the address.
+// startBaseline runs this program in a child process as the named baseline, and waits until it listens on address.
 func startBaseline(ctx context.Context, name, address string, args ...string) (*exec.Cmd, error) {
 	self, err := os.Executable()
 	if err != nil {

@@ -10,16 +10,16 @@ import (
 	"time"
 )
 
-// groupRounds has the measurements of one region's group of everybody.
+// groupRounds holds one region's measurements of creating a group that contains all users.
 type groupRounds struct {
 	bystanders bystanders
-	idle       waitResult // of the others, before the first round
-	seconds    []float64  // to create the group
-	waits      []float64  // the longest of the others meanwhile, in milliseconds
+	idle       waitResult // bystanders' longest wait before the first round
+	seconds    []float64  // time to create the group in each round
+	waits      []float64  // bystanders' longest wait in each round, in milliseconds
 }
 
-// measureGroups creates the groups that later rows need. It measures the group of everybody in several rounds, because a single
-// measurement varies by a third.
+// measureGroups creates the groups that later rows need. It measures the creation of the all-users group in several
+// rounds, because a single measurement varies by a third.
 func measureGroups(ctx context.Context, w io.Writer, all products, rounds int) error {
 	results := make(map[*product]*groupRounds)
 	err := all.each(func(p *product) (err error) {
@@ -43,8 +43,8 @@ func measureGroups(ctx context.Context, w io.Writer, all products, rounds int) e
 	return all.each(func(p *product) error { return results[p].report(w, p) })
 }
 
-// measure replaces the group of everybody. The request always goes to a follower, because forwarding affects its time, and the
-// products that are compared have different leaders.
+// measure deletes the all-users group and times its creation. The request always goes to a follower, because forwarding
+// affects the latency and the products being compared have different leaders.
 func (r *groupRounds) measure(ctx context.Context, p *product) error {
 	leader, err := p.Leader(ctx)
 	if err != nil {

@@ -8,18 +8,18 @@ import (
 	"time"
 )
 
-// idleRow is the row of what three nodes cost while nobody asks anything of them, beside three members of etcd.
+// idleRow is the name of the row that compares the CPU usage of three idle nodes with that of three idle etcd members.
 const idleRow = "idle"
 
 const (
-	idleSettleTime = 10 * time.Second // until what the filling of the region left is written
+	idleSettleTime = 10 * time.Second // time for the writes that populated the region to finish
 	idleTime       = 30 * time.Second
 )
 
-// idleGoal is how often a region may cost what etcd costs.
+// idleGoal is the maximum ratio of an idle region's CPU time to etcd's.
 var idleGoal = goal{max: 2}
 
-// measureIdle adds up the CPU time of all clusters over the same time, in which nothing else runs.
+// measureIdle measures the CPU time of all clusters over the same interval, during which nothing else runs.
 func measureIdle(ctx context.Context, w io.Writer, all products, dir string, skipBaselines bool) error {
 	etcdCPU := noCPU
 	if !skipBaselines {

@@ -17,8 +17,9 @@ import (
 	"github.com/go-jose/go-jose/v4"
 )
 
-// idp is as little of an OpenID provider as a sign-in needs, so that the figures are the product's: people are believed, and
-// a code is what its token will say. It adds up the time that its token endpoint takes.
+// idp is a minimal OpenID provider, so that the benchmark measures Domicile rather than the provider. It does not
+// authenticate users, and an authorization code simply contains the claims of its token. It records the total time
+// spent in its token endpoint.
 type idp struct {
 	issuer string
 	keys   []byte
@@ -63,7 +64,7 @@ func (p *idp) discovery(w http.ResponseWriter, _ *http.Request) {
 	})
 }
 
-// code makes what the authorization endpoint would have given to a browser.
+// code returns the authorization code that the authorization endpoint would have issued to a browser.
 func (p *idp) code(email, nonce string) string {
 	return base64.RawURLEncoding.EncodeToString([]byte(email + " " + nonce))
 }

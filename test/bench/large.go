@@ -19,15 +19,15 @@ import (
 type largeRow struct {
 	name      string
 	clients   int
-	maxMedian float64 // milliseconds that the median should take at most; 0: no matter
+	maxMedian float64 // goal for the median latency in milliseconds, or 0 for no goal
 	start     func(p *product, n int) []client
 }
 
-// largeClients work at the same time on operations that are cheap for the server; heavy ones have a client or two. What is
-// judged by how long one takes has one.
+// largeClients is the number of concurrent clients for operations that are cheap for the server. Expensive operations
+// use one or two clients, and operations with a latency goal use one.
 const largeClients = 16
 
-// largeRows are what identity providers ask of large directories, and owners.
+// largeRows lists the requests that identity providers and owners send to large directories.
 var largeRows = []largeRow{
 	{"create", largeClients, 0, (*product).createClients},
 	{"PUT", largeClients, 0, (*product).putClients},
@@ -50,7 +50,8 @@ var largeRows = []largeRow{
 
 func (p *product) userName(n int) string { return fmt.Sprintf("u%07d", n%len(p.users)) }
 
-// filterWorkload makes clients that look for one person after the other; the filter may have a place for the name.
+// filterWorkload returns a workload whose clients search for one user after another. If filter contains %s, it is
+// replaced with the user's name.
 func filterWorkload(filter string) workload {
 	return func(p *product, count int) []client {
 		return p.readClients("filter", count, func(n int) string {
@@ -65,13 +66,13 @@ func listWorkload(query func(users int) string) workload {
 	}
 }
 
-// measureLarge prints what filled regions do, row by row.
+// measureLarge runs the selected largeRows against the populated regions and prints the results.
 func measureLarge(ctx context.Context, w io.Writer, all products, s settings) error {
 	rows := slices.DeleteFunc(slices.Clone(largeRows), func(row largeRow) bool { return !s.isSelected(largePrefix + row.name) })
 	if len(rows) == 0 {
 		return nil
 	}
-	for round := range largeRounds { // each has all rows: a snapshot takes seconds, and would disturb all rounds of one row
+	for round := range largeRounds { // interleave the rows, because a snapshot takes seconds and could skew every round of one row
 		for _, row := range rows {
 			if err := all.rotate(round).each(func(p *product) error { return row.measure(ctx, p) }); err != nil {
 				return fmt.Errorf("%s: %w", row.name, err)
@@ -108,7 +109,7 @@ func (row largeRow) measure(ctx context.Context, p *product) error {
 	return errors.Join(got.err, err)
 }
 
-// putClients replaces users by documents that differ each time.
+// putClients returns clients that replace users, each time with a different document.
 func (p *product) putClients(count int) []client {
 	clients := make([]client, count)
 	for i := range clients {
@@ -127,18 +128,18 @@ func (p *product) putClients(count int) []client {
 	return clients
 }
 
-// rejoinClients removes members from a group that everybody is in, and adds them again.
+// rejoinClients returns clients that repeatedly remove a member from the all-users group and add it back.
 func (p *product) rejoinClients(group string, count int) []client {
 	clients := p.toggleClients(group, count)
 	for i, toggle := range clients {
-		if err := toggle(); err != nil { // "add" first: a no-op that leaves the client at "remove"
+		if err := toggle(); err != nil { // run the initial "add" now, so that the measurement starts with a "remove"
 			clients[i] = func() error { return err }
 		}
 	}
 	return clients
 }
 
-// bulkClients creates 1,000 users a request.
+// bulkClients returns clients that create 1,000 users per Bulk request.
 func (p *product) bulkClients(count int) []client {
 	clients := make([]client, count)
 	for i := range clients {
@@ -152,7 +153,8 @@ func (p *product) bulkClients(count int) []client {
 	return clients
 }
 
-// listAllUsers reads everybody by cursor (RFC 9865) and wants each user once; it counts users and pages.
+// listAllUsers reads all users with cursor pagination (RFC 9865) and checks that each appears exactly once. It returns
+// the number of users and pages.
 func (p *product) listAllUsers() (users, pages int, err error) {
 	c := &conn{address: p.host(1)}
 	seen := make(map[string]bool)
@@ -188,7 +190,7 @@ func (p *product) listAllUsers() (users, pages int, err error) {
 	}
 }
 
-// checkAllSeen tells whom a walk did not see.
+// checkAllSeen returns an error that names the first user who is not in seen, if there is one.
 func (p *product) checkAllSeen(seen map[string]bool) error {
 	for _, id := range p.users {
 		if !seen[id] {
@@ -198,7 +200,7 @@ func (p *product) checkAllSeen(seen map[string]bool) error {
 	return nil
 }
 
-// totalMallocs adds up the objects that all nodes have allocated so far.
+// totalMallocs returns the total number of objects that the nodes have allocated so far.
 func totalMallocs(ctx context.Context, p *product) (float64, error) {
 	counts, err := scrapeMetric(ctx, p.Region, "/metrics", "go_memstats_mallocs_total")
 	total := 0.0

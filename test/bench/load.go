@@ -10,25 +10,25 @@ import (
 	"time"
 )
 
-// client does one operation of a workload after the other; each is used by one goroutine.
+// A client performs one operation of a workload per call. Each client is used by a single goroutine.
 type client func() error
 
-// sample is what one cell of one round measured.
+// sample is the result of running one benchmark case for one round.
 type sample struct {
 	count       int           // operations that finished
 	rate        float64       // operations per second
-	p50, p99    time.Duration // of one operation
-	cpu         time.Duration // CPU time of the servers per operation, 0 when not known
-	allocations float64       // of the servers per operation, 0 when not known
+	p50, p99    time.Duration // latency of one operation
+	cpu         time.Duration // server CPU time per operation, or 0 if unknown
+	allocations float64       // server allocations per operation, or 0 if unknown
 	err         error
 }
 
-// run lets every client work in a closed loop for d.
+// run calls every client in a closed loop for the duration d.
 func run(clients []client, d time.Duration, cpu func() time.Duration) sample {
 	return runPaced(clients, d, 0, cpu)
 }
 
-// runPaced is run with a pause of each client after each operation.
+// runPaced is like run, but each client pauses after every operation.
 func runPaced(clients []client, d, pause time.Duration, cpu func() time.Duration) sample {
 	var stop atomic.Bool
 	var wg sync.WaitGroup
@@ -70,7 +70,7 @@ func runPaced(clients []client, d, pause time.Duration, cpu func() time.Duration
 
 func noCPU() time.Duration { return 0 }
 
-// median of one figure over the samples of a cell.
+// median returns the median of one statistic over the samples.
 func median(samples []sample, stat func(sample) float64) float64 {
 	values := make([]float64, len(samples))
 	for i, s := range samples {
@@ -79,7 +79,7 @@ func median(samples []sample, stat func(sample) float64) float64 {
 	return medianOf(values)
 }
 
-// medianRatio is the median over rounds of a's figure by b's in the same round.
+// medianRatio divides a statistic of a by that of b for each round, and returns the median of these ratios.
 func medianRatio[T any](a, b []T, stat func(T) float64) float64 {
 	var values []float64
 	for i := range min(len(a), len(b)) {
@@ -90,7 +90,7 @@ func medianRatio[T any](a, b []T, stat func(T) float64) float64 {
 	return medianOf(values)
 }
 
-// medianOf sorts values and returns their median; 0 for none.
+// medianOf sorts values and returns their median, or 0 if values is empty.
 func medianOf(values []float64) float64 {
 	if len(values) == 0 {
 		return 0
@@ -99,7 +99,7 @@ func medianOf(values []float64) float64 {
 	return (values[(len(values)-1)/2] + values[len(values)/2]) / 2
 }
 
-// errBusy is the status that asks a client to try again.
+// errBusy indicates a 503 response, after which the client should retry.
 var errBusy = errors.New("status 503")
 
 func statusError(op string, status int, body []byte) error {

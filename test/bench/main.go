@@ -15,7 +15,7 @@ import (
 	"time"
 )
 
-// settings of one run.
+// settings holds the command-line flags.
 type settings struct {
 	binary        string
 	beside        string
@@ -31,7 +31,7 @@ type settings struct {
 	feed          bool
 }
 
-// defaultLargeUsers is how many people the large directory has, if nobody says otherwise.
+// defaultLargeUsers is the default number of users in the large directory.
 const defaultLargeUsers = 100_000
 
 func main() {
@@ -99,7 +99,7 @@ To compare a release with this tree, build its commit, which RELEASES names:
 	flag.PrintDefaults()
 }
 
-// isSelected reports whether a row is to be measured.
+// isSelected reports whether the flags select the named row.
 func (s settings) isSelected(name string) bool {
 	if s.million && s.only == "" {
 		return name == largePrefix+largeMemory || name == largePrefix+largeRestart
@@ -107,7 +107,7 @@ func (s settings) isSelected(name string) bool {
 	return s.only == "" || name == s.only || strings.HasPrefix(name, s.only+" ")
 }
 
-// runBenchmarks starts everything, runs the rounds and prints the report.
+// runBenchmarks runs the selected benchmarks and prints the report.
 func runBenchmarks(ctx context.Context, s settings) error {
 	dir, err := os.MkdirTemp("", "domicile-bench-")
 	if err != nil {
@@ -126,7 +126,7 @@ func runBenchmarks(ctx context.Context, s settings) error {
 	return nil
 }
 
-// measureSmall measures a region of the usual size, beside the yardsticks.
+// measureSmall measures a region of the normal size and compares it with the baselines.
 func measureSmall(ctx context.Context, s settings, dir string) error {
 	if s.signIn {
 		s.users = signInUsers
@@ -174,10 +174,10 @@ func measureSmall(ctx context.Context, s settings, dir string) error {
 	return nil
 }
 
-// benchCase is one thing that is measured at some number of clients.
+// benchCase is an operation that can be measured with different numbers of clients.
 type benchCase struct {
 	name    string
-	owner   *product // nil: a yardstick, which counts for all
+	owner   *product // nil for a baseline, whose results apply to all products
 	measure func(clients int, d time.Duration) sample
 }
 
@@ -191,7 +191,7 @@ func (p *product) benchCases(ctx context.Context) ([]benchCase, error) {
 	return append(cases, benchCase{singleCreate, p, func(_ int, d time.Duration) sample { return p.measureSingleCreate(ctx, d) }}), err
 }
 
-// startBaselines starts gin, raft and etcd. Call stop also after an error.
+// startBaselines starts the gin, raft and etcd baselines. The caller must call stop even if err is not nil.
 func startBaselines(ctx context.Context, dir string) (cases []benchCase, stop func(), err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	stop = cancel
@@ -221,7 +221,7 @@ func startBaselines(ctx context.Context, dir string) (cases []benchCase, stop fu
 	}, stop, nil
 }
 
-// measureSingleCreate is one client that creates through the leader.
+// measureSingleCreate measures a single client that creates users directly on the leader.
 func (p *product) measureSingleCreate(ctx context.Context, d time.Duration) sample {
 	leader, err := p.Leader(ctx)
 	if err != nil {
@@ -234,7 +234,7 @@ func (p *product) measureSingleCreate(ctx context.Context, d time.Duration) samp
 	}}, d, noCPU)
 }
 
-// fixedClientCount returns the one client count of a cell that has one.
+// fixedClientCount reports whether the named case runs with only one client count, and returns that count.
 func fixedClientCount(name string) (count int, fixed bool) {
 	if name == singleCreate {
 		return 1, true
@@ -247,7 +247,7 @@ func fixedClientCount(name string) (count int, fixed bool) {
 	return 0, false
 }
 
-// results are the samples of each cell at each number of clients, one per round.
+// results holds the samples for each case and client count, one per round.
 type results map[resultKey][]sample
 
 type resultKey struct {
@@ -255,7 +255,8 @@ type resultKey struct {
 	clients int
 }
 
-// measure runs the rounds: in each, every cell at every client count that still takes part.
+// measure runs the rounds. Each round runs every selected case with each client count. Client counts other than 64 are
+// used only in the first half of the rounds.
 func measure(ctx context.Context, s settings, all products, cases []benchCase) {
 	for round := range s.rounds {
 		for _, n := range s.clients {
@@ -277,7 +278,8 @@ func measure(ctx context.Context, s settings, all products, cases []benchCase) {
 	}
 }
 
-// addSample files a sample with the product that it is of; that of a yardstick with all.
+// addSample adds a sample to the results of owner. If owner is nil, the sample is from a baseline and is added to all
+// products.
 func (all products) addSample(owner *product, key resultKey, got sample) {
 	for _, p := range all {
 		if owner == nil || owner == p {

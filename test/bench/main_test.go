@@ -37,7 +37,7 @@ func TestOnlyFlag_selectsRows(t *testing.T) {
 	}
 }
 
-// Every workload runs with more clients than there are people.
+// Every workload must work with more clients than users.
 func TestWorkloads_runWithMoreClientsThanUsers(t *testing.T) {
 	created := 0
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -62,7 +62,7 @@ func TestWorkloads_runWithMoreClientsThanUsers(t *testing.T) {
 
 func TestCompare_reportsOnlyCommonRows(t *testing.T) {
 	all := products{{Region: &region.Region{}}, {Region: &region.Region{}}}
-	for round, ours := range []float64{1, 2, 30} { // one disturbed round does not count
+	for round, ours := range []float64{1, 2, 30} { // a single outlier must not affect the result
 		all[0].recordCost("same", ours)
 		all[1].recordCost("same", float64(round+1))
 	}

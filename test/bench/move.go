@@ -12,7 +12,8 @@ import (
 	"domicile/test/region"
 )
 
-// measureMove moves the large organization to a second cluster on the same machine while its identity provider writes.
+// measureMove moves the large organization to a second cluster on the same machine while its identity provider keeps
+// writing.
 func measureMove(ctx context.Context, w io.Writer, p *product, dir string) error {
 	if p.AwaitReady(ctx) != nil || p.AwaitLevel(ctx, command.MaxLevel) != nil {
 		_, err := fmt.Fprintln(w, "move: not measured, because the region is not ready at the newest level")
@@ -38,7 +39,7 @@ func measureMove(ctx context.Context, w io.Writer, p *product, dir string) error
 	return err
 }
 
-// createInEitherCluster creates a user in whichever cluster takes the organization's writes.
+// createInEitherCluster creates a user in whichever cluster currently accepts the organization's writes.
 func (p *product) createInEitherCluster(ctx context.Context, other *region.Region) (err error) {
 	user := map[string]any{"schemas": []string{"urn:ietf:params:scim:schemas:core:2.0:User"}, "userName": fmt.Sprint("moving-", p.unique.Add(1))}
 	for began := time.Now(); time.Since(began) < time.Minute; time.Sleep(50 * time.Millisecond) {

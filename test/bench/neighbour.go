@@ -10,23 +10,23 @@ import (
 	"time"
 )
 
-// The cells of the neighbour: what a small organization gets while another one sends as much as it can. Its get and create
-// are measured apart, each with a few clients, at one number of noisy clients that never wait: they come back at once when
-// they are told to come back later.
+// The noisy neighbor cases measure the latency for a small organization while another organization sends as many
+// requests as it can. Gets and creates are measured separately, each with a few clients. The number of noisy clients is
+// fixed, and they retry immediately when they are rate limited.
 const (
 	noisyClients    = 64
 	neighborClients = 4
-	neighborPause   = 20 * time.Millisecond // keeps it within its own limit, in all cells alike
+	neighborPause   = 20 * time.Millisecond // keeps the small organization under its rate limit; used in all cases
 	neighborUsers   = 200
-	bystanderPause  = 2 * time.Millisecond // leaves the cores to what they wait for
+	bystanderPause  = 2 * time.Millisecond // leaves CPU time for the operation being measured
 	unlimited       = -1
-	defaultLimit    = 0 // the default of the settings
+	defaultLimit    = 0 // selects the default rate limit
 )
 
 var neighborCases = []struct {
 	name  string
 	noisy int
-	rate  int // request_rate of the settings
+	rate  int // value of the request_rate setting
 	work  workload
 }{
 	{"neighbour get, alone", 0, unlimited, (*product).getClients},
@@ -37,7 +37,7 @@ var neighborCases = []struct {
 	{"neighbour create, no limits", noisyClients, unlimited, (*product).createClients},
 }
 
-// createNeighbor makes an organization with a few people beside that of all other rows.
+// createNeighbor creates a small organization in addition to the one that the other rows use.
 func (p *product) createNeighbor(ctx context.Context) (quiet *product, err error) {
 	quiet = &product{Region: p.Region}
 	if quiet.org, err = p.NewOrganization(ctx, p.Nodes[0], "neighbour", "", "neighbour.example"); err != nil {
@@ -49,7 +49,7 @@ func (p *product) createNeighbor(ctx context.Context) (quiet *product, err error
 	return quiet, nil
 }
 
-// newNeighborCases makes the cells.
+// newNeighborCases creates the small organization and returns the noisy neighbor cases.
 func (p *product) newNeighborCases(ctx context.Context) ([]benchCase, error) {
 	quiet, err := p.createNeighbor(ctx)
 	if err != nil {
@@ -73,7 +73,8 @@ func (p *product) newNeighborCases(ctx context.Context) ([]benchCase, error) {
 	return cases, nil
 }
 
-// setRateLimit sets the requests per second that a node takes of one organization, and waits until all nodes have heard of it.
+// setRateLimit sets how many requests per second a node accepts from one organization, and waits until all nodes have
+// applied the setting.
 func (p *product) setRateLimit(ctx context.Context, rate int) error {
 	settings := map[string]any{"new_scim": "active", "request_rate": rate}
 	if err := p.Admin(ctx, p.Nodes[0], http.MethodPut, "/settings", settings, nil); err != nil {
@@ -87,7 +88,8 @@ func (p *product) setRateLimit(ctx context.Context, rate int) error {
 	return nil
 }
 
-// startNoise starts clients that create and read in turns as fast as they are answered, whatever the answer.
+// startNoise starts clients that alternate between creating and reading users as fast as they can. They ignore the
+// responses.
 func (p *product) startNoise(count int) (stop func()) {
 	var done atomic.Bool
 	var wg sync.WaitGroup
@@ -104,10 +106,10 @@ func (p *product) startNoise(count int) (stop func()) {
 	return func() { done.Store(true); wg.Wait() }
 }
 
-// bystanders are clients of a neighbour, one at each node, who read and write one request after the other.
+// bystanders are clients of a neighbor organization, one per node, that alternate between reads and writes.
 type bystanders []client
 
-// waitResult is the longest that one of them waited for an answer.
+// waitResult holds the longest time that a bystander waited for a response.
 type waitResult struct {
 	worst time.Duration
 	err   error
@@ -133,7 +135,8 @@ func (p *product) newBystanders(ctx context.Context) (bystanders, error) {
 	return all, nil
 }
 
-// retryWhileBusy goes on after 503 as an identity provider would, so a stall of more than five seconds is a wait and does not end the run.
+// retryWhileBusy retries a request after a 503 response, as an identity provider would. As a result, a stall of more
+// than five seconds counts as waiting time instead of ending the run.
 func retryWhileBusy(request client) error {
 	const timeout = time.Minute
 	for began := time.Now(); ; time.Sleep(bystanderPause) {
@@ -143,7 +146,7 @@ func retryWhileBusy(request client) error {
 	}
 }
 
-// runDuring lets them work while something is done. Requests that began meanwhile are waited for.
+// runDuring runs the bystanders while work runs, and waits for their pending requests before it returns.
 func (b bystanders) runDuring(work func()) waitResult {
 	var done atomic.Bool
 	var running sync.WaitGroup

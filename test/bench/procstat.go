@@ -11,7 +11,7 @@ import (
 // clockTick is the unit of CPU times in /proc, fixed at 100 per second on Linux.
 const clockTick = 10 * time.Millisecond
 
-// cpuTimer returns a function that adds up the CPU time of processes.
+// cpuTimer returns a function that returns the total CPU time that the processes have used.
 func cpuTimer(pids func() []int) func() time.Duration {
 	return func() time.Duration {
 		var total time.Duration
@@ -32,7 +32,7 @@ func cpuTimer(pids func() []int) func() time.Duration {
 	}
 }
 
-// residentBytes returns the resident memory of a process in bytes.
+// residentBytes returns the resident set size of a process.
 func residentBytes(pid int) int64 {
 	raw, err := os.ReadFile(fmt.Sprintf("/proc/%d/statm", pid))
 	if err != nil {

@@ -17,25 +17,25 @@ import (
 	"domicile/test/region"
 )
 
-// product is a three-node region with people and groups in it.
+// product is a three-node region under test, populated with users and groups.
 type product struct {
 	*region.Region
 	org          region.Organization
-	users        []string // ids, in creation order
-	smallGroupID string   // a group of 10
-	largeGroupID string   // a group of 10,000; of 1,000 in a large directory
+	users        []string // user IDs in creation order
+	smallGroupID string   // ID of a group with 10 members
+	largeGroupID string   // ID of a group with 10,000 members (1,000 in a large directory)
 	unique       atomic.Uint64
 
-	allUsersGroupID string // a group of a large directory
+	allUsersGroupID string // ID of the all-users group; set only in a large directory
 
-	joiners []string // people beside the users, for toggles
+	joiners []string // IDs of additional users that toggleClients adds to groups
 
-	label   string // stands before its lines in the report
+	label   string // prefix for the product's lines in the report
 	results results
 	costs   []cost
 }
 
-// startProduct runs the region and fills it with people through all nodes, then makes the two groups.
+// startProduct starts a region, creates users through all its nodes, and then creates the small and the large group.
 func startProduct(ctx context.Context, binary, dir string, users int) (*product, error) {
 	r, err := region.Start(ctx, region.Options{Binary: binary, Dir: dir})
 	if err != nil {
@@ -69,7 +69,7 @@ func (p *product) host(i int) string {
 
 func (p *product) path(rest string) string { return "/scim/v2/" + p.org.ID + rest }
 
-// userDocument is a user of about 1 KB, as a large IdP sends it.
+// userDocument returns a SCIM user of about 1 KB, similar to what a large identity provider sends.
 func userDocument(name string) []byte {
 	return fmt.Appendf(nil, `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User","urn:ietf:params:scim:schemas:extension:enterprise:2.0:User"],`+
 		`"externalId":"ext-%[1]s","userName":"%[1]s@bench.example","active":true,"displayName":"Person %[1]s","nickName":"%[1]s",`+
@@ -81,15 +81,16 @@ func userDocument(name string) []byte {
 		`"urn:ietf:params:scim:schemas:extension:enterprise:2.0:User":{"employeeNumber":"%[1]s","costCenter":"4130","organization":"Universal","division":"Theme Park","department":"Tour Operations"}}`, name)
 }
 
-// People are filled in by Bulk requests, which cost a third of single ones. Together they stay below the leader's queue; releases that
-// do one operation after the other are filled by the number of clients.
+// Users are created with Bulk requests, which cost a third as much as single requests. All concurrent operations
+// together must fit in the leader's queue. Many clients are needed for releases that run Bulk operations sequentially.
 const (
 	populateClients   = 60
 	populateBatchSize = 60
-	progressInterval  = 100_000 // people after whom it is told how many there are
+	progressInterval  = 100_000 // number of users between progress messages
 )
 
-// populate creates people over all nodes. Their names continue those of the people who are there.
+// populate creates count users through all nodes and returns their IDs. The numbers in their names continue after those
+// of the existing users.
 func (p *product) populate(count int) ([]string, error) {
 	first := len(p.users)
 	ids := make([]string, count)
@@ -118,10 +119,11 @@ func (p *product) populate(count int) ([]string, error) {
 	return ids, errors.Join(errs...)
 }
 
-// maxBulkRetries is how often a Bulk request is sent again, each second, to a node that is without its leader: nothing of it was done.
+// maxBulkRetries is how many times a Bulk request is retried, once per second, while the node has no leader. Retrying
+// is safe because no part of the request was applied.
 const maxBulkRetries = 20
 
-// bulkCreate creates users with one request, and notes their ids.
+// bulkCreate creates len(ids) users with one Bulk request and stores their IDs in ids.
 func (p *product) bulkCreate(c *conn, ids []string, document func(n int) []byte) error {
 	body := []byte(`{"schemas":["urn:ietf:params:scim:api:messages:2.0:BulkRequest"],"Operations":[`)
 	for n := range ids {
@@ -158,7 +160,8 @@ func (p *product) createUser(c *conn, name string) (string, error) {
 	return p.post(c, "/Users", userDocument(name))
 }
 
-// post creates a resource and returns its id. It decodes nothing, because the nodes need the cores.
+// post creates a resource and returns its ID. It avoids decoding the JSON response in order to leave CPU time for the
+// nodes.
 func (p *product) post(c *conn, endpoint string, resource []byte) (string, error) {
 	status, body, err := c.do(formatRequest(http.MethodPost, c.address, p.path(endpoint), p.org.Token, resource))
 	if err != nil {
@@ -183,7 +186,7 @@ func (p *product) createGroup(address, name string, members []string) (string, e
 	return p.post(&conn{address: address}, "/Groups", append(bytes.TrimSuffix(body, []byte(",")), "]}"...))
 }
 
-// workload makes clients; client i talks to node i modulo three.
+// A workload creates the clients for a benchmark. Client i sends its requests to node i mod 3.
 type workload func(p *product, count int) []client
 
 var workloads = []struct {
@@ -211,7 +214,7 @@ func (p *product) createClients(count int) []client {
 	return clients
 }
 
-// readClients makes clients that send one of many prepared GET requests after the other.
+// readClients returns clients that send GET requests to the paths that the path function generates.
 func (p *product) readClients(op string, count int, path func(n int) string) []client {
 	clients := make([]client, count)
 	for i := range clients {
@@ -252,7 +255,7 @@ func (p *product) patchClients(count int) []client {
 		c := &conn{address: p.host(i)}
 		n := 0
 		clients[i] = func() error {
-			id, active := p.users[(i+n/2*count)%len(p.users)], n%2 == 1 // off, then on again: each a true change
+			id, active := p.users[(i+n/2*count)%len(p.users)], n%2 == 1 // deactivate, then reactivate, so that no request is a no-op
 			body := fmt.Appendf(nil, `{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[{"op":"replace","value":{"active":%t}}]}`, active)
 			status, respBody, err := c.do(formatRequest(http.MethodPatch, c.address, p.path("/Users/"+id), p.org.Token, body))
 			if err == nil && status != http.StatusOK {
@@ -265,7 +268,8 @@ func (p *product) patchClients(count int) []client {
 	return clients
 }
 
-// toggleClients adds and removes one member at a time; each client has somebody of its own, who is in no group before.
+// toggleClients returns clients that alternately add a member to the group and remove it. Each client has its own user,
+// who is not initially in any group.
 func (p *product) toggleClients(group string, count int) []client {
 	clients := make([]client, count)
 	for i := range clients {

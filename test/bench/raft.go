@@ -19,9 +19,9 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// The raft yardstick is this same program in three other processes: a raft node each, with the product's settings,
-// raft-boltdb on disk with fsync, plain TCP on loopback, an FSM that does nothing, 1 KB commands, one per entry, callers in
-// the leader's process.
+// raftBaseline is the argument that makes this program run as one of the three processes of the Raft baseline. Each
+// process is a Raft node with Domicile's settings, a raft-boltdb store on disk with fsync, plain TCP on loopback, and a
+// no-op FSM. The callers run in the leader's process and apply one 1 KB command per log entry.
 const raftBaseline = "yardstick-raft"
 
 type nopFSM struct{}
@@ -35,8 +35,8 @@ type nopSnapshot struct{}
 func (nopSnapshot) Persist(sink raft.SnapshotSink) error { return sink.Close() }
 func (nopSnapshot) Release()                             {}
 
-// serveRaft runs the node that listens on the first of the raft addresses, and answers GET /run?callers=N&ms=M with a
-// sample as JSON, or 503 where it does not lead.
+// serveRaft runs a Raft node at the address own and an HTTP server at address. GET /run?callers=N&ms=M runs a
+// measurement and returns the sample as JSON, or returns 503 if the node is not the leader.
 func serveRaft(address, dir string, own string, all []string) error {
 	node, err := startRaft(dir, own, all)
 	if err != nil {
@@ -94,7 +94,7 @@ func startRaft(dir, own string, all []string) (*raft.Raft, error) {
 	return node, node.BootstrapCluster(servers).Error()
 }
 
-// startRaftNodes runs the three processes and returns the addresses of their listeners.
+// startRaftNodes starts the three Raft processes and returns their HTTP addresses.
 func startRaftNodes(ctx context.Context, dir string, ports []string) ([]string, error) {
 	peers := ports[3:6]
 	for i := range 3 {
@@ -109,7 +109,7 @@ func startRaftNodes(ctx context.Context, dir string, ports []string) ([]string, 
 	return ports[:3], nil
 }
 
-// runRaft asks the node that leads for one sample.
+// runRaft finds the leader and has it run one measurement.
 func runRaft(addresses []string, callers int, d time.Duration) sample {
 	for range 200 {
 		for _, address := range addresses {

@@ -10,7 +10,7 @@ import (
 	"text/tabwriter"
 )
 
-// Names of cells that the floors speak of.
+// Names of the rows that ratioGoals refers to.
 const (
 	singleCreate = "create, alone at the leader"
 	bareGin      = "bare gin GET 1 KB"
@@ -18,10 +18,10 @@ const (
 	etcdPut      = "etcd put 1 KB"
 )
 
-// goal is what a figure should keep; the zero bound judges nothing.
+// goal is the minimum or maximum that a measurement should meet. The zero value means no goal.
 type goal struct{ min, max float64 }
 
-// evaluate says what is wanted of a figure, and whether it is so.
+// evaluate returns a description of the goal and of whether value meets it.
 func (g goal) evaluate(value float64) string {
 	text, met := fmt.Sprintf("≥ %g", g.min), value >= g.min
 	if g.max > 0 {
@@ -38,7 +38,7 @@ func (g goal) evaluate(value float64) string {
 	return text + ", MISSED"
 }
 
-// ratioGoal is a promise as the median over rounds of a ratio of two cells.
+// ratioGoal is a goal for the ratio between rows a and b, measured as the median over all rounds.
 type ratioGoal struct {
 	a, b    string
 	clients int
@@ -78,10 +78,10 @@ func describeMachine(w io.Writer) {
 		runtime.NumCPU(), model, runtime.Version())
 }
 
-// rowNames lists everything that is measured, in the order of the report.
+// rowNames returns the names of all rows in report order.
 func rowNames() []string { return slices.Concat(smallRowNames(), largeRowNames()) }
 
-// smallRowNames are those about a directory of the usual size.
+// smallRowNames returns the names of the rows that use a directory of the normal size.
 func smallRowNames() []string {
 	names := []string{idleRow}
 	for _, work := range workloads {

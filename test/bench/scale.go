@@ -16,10 +16,10 @@ import (
 	"domicile/test/region"
 )
 
-// The rows about a large directory have this before their names, for -only.
+// largePrefix starts the name of every row that uses the large directory, so that -only can select these rows.
 const largePrefix = "large: "
 
-// Those that are no operations: each figure is taken once.
+// Names of the large-directory rows that have their own measurement code instead of an entry in largeRows.
 const (
 	largeGroup   = "a group of everybody"
 	largeWalk    = "everybody by cursor"
@@ -29,9 +29,9 @@ const (
 )
 
 const (
-	largeDuration = 500 * time.Millisecond // for each operation and round
+	largeDuration = 500 * time.Millisecond // duration of each operation in each round
 	largeRounds   = 6
-	cachedEntries = 200 // more than a node keeps in memory
+	cachedEntries = 200 // more log entries than a node caches in memory
 )
 
 func largeRowNames() []string {
@@ -42,7 +42,8 @@ func largeRowNames() []string {
 	return append(names, largePrefix+largeWalk, largePrefix+largeRestart, largePrefix+largeMove)
 }
 
-// measureScale fills fresh regions, weighs them, asks what is asked of large directories, restarts them and moves one.
+// measureScale populates new regions with a large directory, measures their memory use and request latency, restarts
+// them, and moves the organization out of the first one.
 func measureScale(ctx context.Context, w io.Writer, s settings, dir string) error {
 	all, err := startProducts(ctx, s, filepath.Join(dir, "scale"), 100)
 	defer all.close()
@@ -79,7 +80,8 @@ func measureScale(ctx context.Context, w io.Writer, s settings, dir string) erro
 	return nil
 }
 
-// populateLarge fills a region, and weighs it.
+// populateLarge adds users to a region until it has the size of the large directory, and measures its memory and disk
+// use.
 func populateLarge(ctx context.Context, w io.Writer, p *product, s settings) error {
 	before, err := heapSizes(ctx, p.Region)
 	if err != nil {
@@ -110,7 +112,8 @@ func measureWalk(w io.Writer, p *product) error {
 	return err
 }
 
-// measureRestarts kills every node and waits for the first acknowledged write. The first region is measured last, and keeps running.
+// measureRestarts kills and restarts all nodes and measures the time until the first acknowledged write. The first
+// region is measured last and is left running.
 func measureRestarts(ctx context.Context, w io.Writer, all products, s settings) error {
 	for _, p := range slices.Backward(all) {
 		all.close()
@@ -129,7 +132,7 @@ func measureRestarts(ctx context.Context, w io.Writer, all products, s settings)
 	return nil
 }
 
-// restartGoal is in seconds: they grow with the directory.
+// restartGoal returns the goal for the restart time in seconds, which depends on the size of the directory.
 func restartGoal(users int) goal {
 	if users > defaultLargeUsers {
 		return goal{max: 10}
@@ -137,10 +140,12 @@ func restartGoal(users int) goal {
 	return goal{max: 1.5}
 }
 
-// measureMemory prints what the memory of a node holds for each of the people who came since before.
+// measureMemory prints how much heap a node uses per user. The before argument holds the heap size of each node before
+// the users were added.
 func measureMemory(ctx context.Context, w io.Writer, p *product, before []float64, users int) error {
-	// Results are remembered for some seconds, and forgotten as later writes come. The newest entries of the log stay in memory, and those
-	// of the filling are large. What is left is what a user costs.
+	// Exclude memory that does not belong to the users. Command results are retained for a few seconds and are then
+	// evicted by later writes. The newest log entries are cached in memory, so replace the large Bulk entries with
+	// small ones.
 	time.Sleep(20 * time.Second)
 	if err := awaitSnapshots(ctx, p.Region); err != nil {
 		return err
@@ -165,8 +170,8 @@ func measureMemory(ctx context.Context, w io.Writer, p *product, before []float6
 	return err
 }
 
-// awaitSnapshots waits until no node has written a snapshot for a while. One that is being written keeps an older view in memory, and a node that
-// has become quiet begins another within seconds.
+// awaitSnapshots waits until no node has written a snapshot for a while. A snapshot in progress keeps an older view in
+// memory, and a node starts a new snapshot within seconds of becoming idle.
 func awaitSnapshots(ctx context.Context, r *region.Region) error {
 	const quiet = 5 * time.Second
 	ctx, cancel := context.WithTimeout(ctx, restartTimeout)
@@ -189,7 +194,8 @@ const (
 	pollInterval   = 5 * time.Millisecond
 )
 
-// timeSingleStart measures how long a node needs for its data when no other one shares the machine, and kills it again.
+// timeSingleStart measures how long a node takes to load its data when no other node is running on the machine. It then
+// kills the node.
 func timeSingleStart(ctx context.Context, node *region.Node) (time.Duration, error) {
 	began := time.Now()
 	if err := node.Start(); err != nil {
@@ -207,7 +213,7 @@ func timeSingleStart(ctx context.Context, node *region.Node) (time.Duration, err
 	}
 }
 
-// timeRestart starts all nodes again, which were killed, and measures until the first acknowledged write.
+// timeRestart starts all nodes, which must have been killed, and returns the time until the first acknowledged write.
 func timeRestart(ctx context.Context, p *product) (time.Duration, error) {
 	began := time.Now()
 	for _, node := range p.Nodes {
@@ -226,7 +232,7 @@ func timeRestart(ctx context.Context, p *product) (time.Duration, error) {
 	return 0, fmt.Errorf("no write %s after the restart: %w", restartTimeout, lastErr)
 }
 
-// heapSizes asks every node to collect garbage and returns its live heap in bytes.
+// heapSizes triggers a garbage collection on every node and returns each node's live heap size in bytes.
 func heapSizes(ctx context.Context, r *region.Region) ([]float64, error) {
 	if _, err := scrapeMetric(ctx, r, "/debug/pprof/heap?gc=1", ""); err != nil {
 		return nil, err
@@ -234,8 +240,8 @@ func heapSizes(ctx context.Context, r *region.Region) ([]float64, error) {
 	return scrapeMetric(ctx, r, "/metrics", "go_memstats_heap_alloc_bytes")
 }
 
-// scrapeMetric reads a path of every node's operations listener, and returns the value of the metric of this name on each; with no
-// name it reads only.
+// scrapeMetric requests path from every node's operations listener and returns each node's value of the named metric.
+// If name is empty, it only sends the requests.
 func scrapeMetric(ctx context.Context, r *region.Region, path, name string) ([]float64, error) {
 	var values []float64
 	for _, node := range r.Nodes {

@@ -9,7 +9,7 @@ import (
 	"domicile/test/region"
 )
 
-// consoleCookie opens the console as the operator does, and returns the cookie of the browser.
+// consoleCookie signs in to the console as the operator and returns the session cookie.
 func (p *product) consoleCookie(ctx context.Context) (string, error) {
 	var link api.ConsoleLink
 	if err := p.Admin(ctx, p.Nodes[0], http.MethodPost, "/console-links", nil, &link); err != nil {
@@ -34,7 +34,7 @@ func (p *product) consoleCookie(ctx context.Context) (string, error) {
 	return "", fmt.Errorf("the link opened no console: status %d", resp.StatusCode)
 }
 
-// consoleWorkload makes clients that open a page of the organization's console again and again.
+// consoleWorkload returns a workload whose clients repeatedly load a page of the organization's console.
 func consoleWorkload(page func(p *product, n int) string) workload {
 	return func(p *product, count int) []client {
 		cookie, err := p.consoleCookie(context.Background())

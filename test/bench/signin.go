@@ -20,18 +20,18 @@ import (
 const (
 	signInUsers        = 2_000
 	signInClients      = 16
-	deactivationTrials = 1_000 // of deactivation
+	deactivationTrials = 1_000
 )
 
-// signInBench is what signs people of the bench's organization in.
+// signInBench measures sign-ins to the benchmark organization.
 type signInBench struct {
 	*product
 	idp        *idp
 	connection string
 }
 
-// measureSignIn prints how long sign-ins take, how many there are in a second, and how long it takes from a deactivation to
-// the refusal of its user's session on the other nodes.
+// measureSignIn prints the latency and throughput of sign-ins, and how long it takes until all nodes reject the session
+// of a deactivated user.
 func measureSignIn(ctx context.Context, p *product) error {
 	provider, err := startIDP()
 	if err != nil {
@@ -57,7 +57,7 @@ func measureSignIn(ctx context.Context, p *product) error {
 	return b.measureDeactivation(ctx)
 }
 
-// browser is one browser.
+// browser is one user's HTTP client. It starts a sign-in on one node and finishes it on another.
 type browser struct {
 	*signInBench
 	client *http.Client
@@ -79,8 +79,8 @@ func (b *signInBench) newBrowser(n int) (*browser, error) {
 	}, nil
 }
 
-// signIn signs a person in, begun at one node and finished at another, and returns how long our part took: both requests,
-// with our call of the provider's token endpoint.
+// signIn signs a user in and returns the total time of the start and callback requests. This includes Domicile's call
+// to the identity provider's token endpoint.
 func (br *browser) signIn(ctx context.Context, email string) (time.Duration, error) {
 	form := url.Values{"email": {email}}
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, br.start.URL+"/login/start", bytes.NewBufferString(form.Encode()))
@@ -115,7 +115,7 @@ func (br *browser) signIn(ctx context.Context, email string) (time.Duration, err
 	return elapsed, err
 }
 
-// send reads the whole answer.
+// send sends a request and discards the response body.
 func (br *browser) send(request *http.Request) (*http.Response, error) {
 	resp, err := br.client.Do(request)
 	if err != nil {
@@ -128,7 +128,7 @@ func (br *browser) send(request *http.Request) (*http.Response, error) {
 
 func userEmail(n int) string { return fmt.Sprintf("u%07d@bench.example", n) }
 
-// measureThroughput signs people in for a while and prints a line.
+// measureThroughput signs users in for the given period and prints the results.
 func (b *signInBench) measureThroughput(ctx context.Context, clients int, period time.Duration) error {
 	var (
 		mu        sync.Mutex
@@ -176,7 +176,8 @@ func (b *signInBench) measureThroughput(ctx context.Context, clients int, period
 
 func ms(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }
 
-// measureDeactivation deactivates one signed-in person after the other and measures until both other nodes refuse the session.
+// measureDeactivation deactivates signed-in users one at a time and measures how long it takes until all nodes reject
+// the session.
 func (b *signInBench) measureDeactivation(ctx context.Context) error {
 	var fromSent, fromResponse []time.Duration
 	for n := range deactivationTrials {
@@ -187,7 +188,7 @@ func (b *signInBench) measureDeactivation(ctx context.Context) error {
 		if _, err := br.signIn(ctx, userEmail(n%signInUsers)); err != nil {
 			return err
 		}
-		for _, node := range b.Nodes { // each knows the session
+		for _, node := range b.Nodes { // check that every node accepts the session
 			if status, err := br.sessionStatus(ctx, node); err != nil || status != http.StatusOK {
 				return fmt.Errorf("session at %s: %d %w", node.Name, status, err)
 			}
@@ -210,7 +211,7 @@ func (b *signInBench) measureDeactivation(ctx context.Context) error {
 	return nil
 }
 
-// deactivate turns a person off at one node, while every node is asked about the session each millisecond.
+// deactivate deactivates a user through one node while it polls the user's session on every node once per millisecond.
 func (b *signInBench) deactivate(ctx context.Context, br *browser, n int) (sent, responded, rejected time.Time, err error) {
 	var wg sync.WaitGroup
 	ends, errs := make([]time.Time, len(b.Nodes)), make([]error, len(b.Nodes))
@@ -247,7 +248,7 @@ func (br *browser) sessionStatus(ctx context.Context, node *region.Node) (int, e
 	return resp.StatusCode, nil
 }
 
-// setActive turns a person on or off.
+// setActive activates or deactivates the nth user.
 func (b *signInBench) setActive(ctx context.Context, n int, active bool) error {
 	c := &conn{address: b.host(n)}
 	body := fmt.Appendf(nil, `{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[{"op":"replace","value":{"active":%t}}]}`, active)

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// harness is the two regions: one is struck, the other must not notice.
+// harness runs two regions. Faults are injected into the target region, and the other region must not be affected.
 type harness struct {
 	settings
 	network  *network
@@ -20,10 +20,10 @@ type harness struct {
 	stopLoad context.CancelFunc
 }
 
-// bystanders are the clients of the other region.
+// bystanders is the number of writers, and also of readers, in the other region.
 const bystanders = 3
 
-// startHarness starts both regions and their load.
+// startHarness starts both regions and their clients.
 func startHarness(ctx context.Context, s settings) (*harness, error) {
 	n, err := setUpNetwork(s.dir)
 	if err != nil {
@@ -57,7 +57,7 @@ func startHarness(ctx context.Context, s settings) (*harness, error) {
 	return h, nil
 }
 
-// startExtraCluster starts one more cluster of the region that is struck.
+// startExtraCluster starts an additional cluster in the target region.
 func (h *harness) startExtraCluster(ctx context.Context) (*testCluster, error) {
 	return startCluster(ctx, h.network, h.settings, h.target.region.ID, fmt.Sprint("cluster", h.network.links))
 }
@@ -67,19 +67,19 @@ func (h *harness) close() error {
 	return errors.Join(h.target.close(), h.other.close(), h.packets.socket.Close(), unmount(h.target.nodes))
 }
 
-// row is the outcome of one kind of strike.
+// row is one line of the report. It holds the results for one kind of fault.
 type row struct {
 	name       string
 	goal       goal
 	limit      time.Duration
 	trials     int
-	gaps       []time.Duration // of the measured times
-	overallGap time.Duration   // the longest in whole trials, restarts included
+	gaps       []time.Duration // longest gap in the measured spans of each trial
+	overallGap time.Duration   // longest gap in any trial, including restarts
 	stats      *stats
-	err        error // what kept it from running, or from being whole again
+	err        error // set if the fault could not be injected or the region did not recover
 }
 
-// failures are the reasons why the row fails.
+// failures returns the reasons why the row failed, if any.
 func (r *row) failures() []string {
 	var all []string
 	if r.err != nil {
@@ -109,7 +109,8 @@ func (r *row) worst() time.Duration {
 	return slices.Max(r.gaps)
 }
 
-// runNemeses runs the table. A region that does not become whole again ends it: what follows would only repeat that.
+// runNemeses runs every selected nemesis. It stops early if the region does not recover, because all later rows would
+// fail for the same reason.
 func (h *harness) runNemeses(ctx context.Context) []row {
 	var rows []row
 	for _, n := range nemeses(h.kills) {
@@ -128,7 +129,7 @@ func (h *harness) runNemeses(ctx context.Context) []row {
 	return rows
 }
 
-// runNemesis runs the trials of one kind and the audit after them.
+// runNemesis runs the trials of one nemesis and then audits the region.
 func (h *harness) runNemesis(ctx context.Context, n nemesis) row {
 	r := row{name: n.name, goal: n.goal, limit: n.limit}
 	if n.prepare != nil {
@@ -159,9 +160,10 @@ func (h *harness) runNemesis(ctx context.Context, n nemesis) row {
 	return r
 }
 
-// runTrial is one trial, from a whole region to a whole region: whatever the strike ended is started again.
+// runTrial waits until the region is healthy, injects the fault, restarts any nodes that have exited, and waits until
+// the region has recovered.
 func (h *harness) runTrial(ctx context.Context, n nemesis, t *trial) error {
-	delay := time.Duration(300+h.rng.IntN(400)) * time.Millisecond // so that strikes meet every phase of the heartbeats
+	delay := time.Duration(300+h.rng.IntN(400)) * time.Millisecond // random, so that faults hit every phase of the heartbeat cycle
 	if err := errors.Join(h.target.awaitHealthy(ctx), sleep(ctx, delay)); err != nil {
 		return err
 	}
@@ -180,7 +182,8 @@ func (h *harness) runTrial(ctx context.Context, n nemesis, t *trial) error {
 	return err
 }
 
-// auditConsumers returns what the applications got that follow the region's changes, once they have everything.
+// auditConsumers waits until the feed reader, the webhook receiver and the PostgreSQL mirror have caught up, and
+// returns their rows.
 func (h *harness) auditConsumers(ctx context.Context) []row {
 	tc := h.target
 	tc.gate.Lock()
@@ -198,7 +201,7 @@ func (h *harness) auditConsumers(ctx context.Context) []row {
 	}
 }
 
-// auditOtherRegion audits the region that nobody struck, and returns its row.
+// auditOtherRegion audits the region that had no faults and returns its row.
 func (h *harness) auditOtherRegion(ctx context.Context) row {
 	if ctx.Err() == nil {
 		h.other.audit(ctx)

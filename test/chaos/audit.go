@@ -16,8 +16,8 @@ import (
 	"domicile/test/region"
 )
 
-// audit stops the clients between two steps, looks at everything on every node, and compares the nodes. What is wrong
-// becomes a fault.
+// audit pauses the clients, checks all data on every node, and compares the nodes with each other. It records each
+// problem as a violation.
 func (tc *testCluster) audit(ctx context.Context) {
 	tc.gate.Lock()
 	defer tc.gate.Unlock()
@@ -52,17 +52,17 @@ func (tc *testCluster) audit(ctx context.Context) {
 	}
 }
 
-// inventory is all of an organization, as one node showed it.
+// inventory holds the users and group members of an organization, as returned by one node.
 type inventory struct {
 	byName, byExternalID map[string][]user
 	members              map[string]bool
 	total, listed        int
 }
 
-// auditPageSize is how many users the audit asks for at a time.
+// auditPageSize is the number of users that the audit requests per page.
 const auditPageSize = 500
 
-// readInventory pages through the users of an organization and reads its group.
+// readInventory reads all users of an organization and its shared group from one node.
 func (tc *testCluster) readInventory(ctx context.Context, org *orgModel, tn *testNode) (*inventory, error) {
 	c := newClient(tc.nodes, org.token)
 	defer c.close()
@@ -106,7 +106,7 @@ func (i *inventory) add(users []user, total int) {
 	}
 }
 
-// compare says, a line each, where the inventory contradicts the book. No client may be at work.
+// compare returns a message for each difference between the inventory and the model. The clients must be paused.
 func (i *inventory) compare(org *orgModel) []string {
 	var violations []string
 	addViolation := func(format string, args ...any) { violations = append(violations, fmt.Sprintf(format, args...)) }
@@ -148,10 +148,11 @@ func (i *inventory) compare(org *orgModel) []string {
 	return violations
 }
 
-// alarms are in the log lines of a node that believes that its data differs, however briefly.
+// alarms lists the messages that a node logs if it detects, however briefly, that its data has diverged.
 var alarms = []string{"nodes hold different data", "this node is excluded", "data differs from its leader"}
 
-// checkAlarms returns an error if a node has ever raised such an alarm. No fault of this run makes nodes differ.
+// checkAlarms returns an error if any node has ever logged one of the alarms. None of the injected faults should cause
+// nodes to diverge.
 func (tc *testCluster) checkAlarms() error {
 	for _, tn := range tc.nodes {
 		log, err := os.ReadFile(tn.node.Log())
@@ -167,10 +168,10 @@ func (tc *testCluster) checkAlarms() error {
 	return nil
 }
 
-// digestTimeout is how long nodes that nobody writes to may take to have the same seq.
+// digestTimeout is how long the nodes may take to reach the same seq once the clients are paused.
 const digestTimeout = 30 * time.Second
 
-// compareDigests waits until all nodes are at the same seq and compares what they hold.
+// compareDigests waits until all nodes are at the same seq and then compares their digests.
 func (tc *testCluster) compareDigests(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, digestTimeout)
 	defer cancel()
@@ -191,8 +192,9 @@ func (tc *testCluster) compareDigests(ctx context.Context) error {
 	}
 }
 
-// fetchDigests asks all nodes at once: the region writes by itself while a webhook catches up, and one digest may take longer than the pause between
-// two such writes. It returns a digest for each seq, and a node for each digest.
+// fetchDigests returns a map from seq to digest and a map from digest to node name. It queries the nodes concurrently,
+// because the region keeps writing while a webhook catches up, and computing one digest can take longer than the
+// interval between those writes.
 func (tc *testCluster) fetchDigests(ctx context.Context) (seqs map[uint64]string, digests map[string]string, err error) {
 	seqs, digests = map[uint64]string{}, map[string]string{}
 	var mu sync.Mutex

@@ -15,13 +15,15 @@ import (
 	"domicile/test/region"
 )
 
-// The place of the backups fails while one is due. No request may notice, and afterwards the region makes a good one by itself.
+// The faults in this file make the backup location fail when a backup is due. Requests must not be affected, and
+// afterward the region must create a valid backup without intervention.
 
-// hangBackups puts a pipe in the place of the file that a node reads first: it waits there as it does on a mount whose server is gone.
+// hangBackups replaces the first file that a node reads from the backup location with a named pipe. The node blocks on
+// the pipe as it would on a mount whose server is down.
 func hangBackups(ctx context.Context, t *trial) error {
 	marker := filepath.Join(t.cluster.backupDir, "domicile-backups.json")
 	return t.withTinyBackupDisk(ctx, func() error { return syscall.Mkfifo(marker, 0o600) }, func() error {
-		pipe, err := os.OpenFile(marker, os.O_WRONLY|syscall.O_NONBLOCK, 0) // fails unless somebody waits
+		pipe, err := os.OpenFile(marker, os.O_WRONLY|syscall.O_NONBLOCK, 0) // fails unless a reader is waiting
 		if err != nil {
 			return fmt.Errorf("no node hangs: %w", err)
 		}
@@ -29,7 +31,7 @@ func hangBackups(ctx context.Context, t *trial) error {
 	})
 }
 
-// fillBackups leaves no room for a backup.
+// fillBackups makes the backup location too small for a backup.
 func fillBackups(ctx context.Context, t *trial) error {
 	return t.withTinyBackupDisk(ctx, func() error { return nil }, func() error {
 		leader, err := t.cluster.leader(ctx)
@@ -45,7 +47,8 @@ func fillBackups(ctx context.Context, t *trial) error {
 	})
 }
 
-// withTinyBackupDisk hides the backups below a tiny disk until a node has met the fault. A new leader looks at the place at once.
+// withTinyBackupDisk mounts a tiny file system over the backup location until check confirms that a node has hit the
+// fault. It transfers leadership because a new leader checks the backup location immediately.
 func (t *trial) withTinyBackupDisk(ctx context.Context, prepare, check func() error) error {
 	tc := t.cluster
 	if err := errors.Join(tc.deleteBackups(), syscall.Mount("tmpfs", tc.backupDir, "tmpfs", 0, "size=8k"), prepare()); err != nil {
@@ -61,7 +64,7 @@ func (t *trial) withTinyBackupDisk(ctx context.Context, prepare, check func() er
 		syscall.Unmount(tc.backupDir, syscall.MNT_DETACH), transfer(), t.awaitBackup(ctx))
 }
 
-// loseBackups deletes them behind the back of the leader that has proven one.
+// loseBackups deletes all backups after the leader has verified one, and waits for the leader to create a new one.
 func loseBackups(ctx context.Context, t *trial) error {
 	if err := errors.Join(t.awaitBackup(ctx), t.cluster.deleteBackups()); err != nil {
 		return err
@@ -71,7 +74,7 @@ func loseBackups(ctx context.Context, t *trial) error {
 }
 
 func (tc *testCluster) backupFiles() []string {
-	files, _ := filepath.Glob(filepath.Join(tc.backupDir, "*.backup")) // the pattern is good
+	files, _ := filepath.Glob(filepath.Join(tc.backupDir, "*.backup")) // the pattern is valid
 	return files
 }
 
@@ -82,7 +85,7 @@ func (tc *testCluster) deleteBackups() (err error) {
 	return err
 }
 
-// awaitBackup waits for one that restores. A leader looks once a minute.
+// awaitBackup waits for a backup that passes verification. The leader checks the backup location once a minute.
 func (t *trial) awaitBackup(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
 	defer cancel()

@@ -7,10 +7,10 @@ import (
 	"sync"
 )
 
-// orgModel is what must be true of one organization.
+// orgModel is the expected state of one organization.
 type orgModel struct {
 	id, slug, token string
-	group           string // id of the group that all writers share
+	group           string // ID of the group that all writers share
 	counters        []*counter
 	memberships     []*membership
 
@@ -18,7 +18,7 @@ type orgModel struct {
 	lifecycles []*lifecycle // guarded by mu
 }
 
-// counter is a user whose displayName counts.
+// counter is a user whose displayName is incremented by each write.
 type counter struct {
 	register
 	id, userName string
@@ -28,7 +28,7 @@ func (*counter) matcher(displayName string) func(int64) bool {
 	return func(version int64) bool { return displayName == strconv.FormatInt(version, 10) }
 }
 
-// membership is the membership of a user in the shared group: odd versions are members.
+// membership tracks whether a user is in the shared group. The user is a member at odd versions.
 type membership struct {
 	register
 	member string
@@ -38,7 +38,8 @@ func (*membership) matcher(member bool) func(int64) bool {
 	return func(version int64) bool { return member == (version%2 == 1) }
 }
 
-// lifecycle is a user who is created, and perhaps deleted: version 0 is nobody yet, 1 is there, 2 is gone.
+// lifecycle tracks a user who is created and may later be deleted. The user does not exist yet at version 0, exists at
+// version 1, and has been deleted at version 2.
 type lifecycle struct {
 	register
 	userName, externalID string
@@ -49,7 +50,7 @@ func (*lifecycle) matcher(exists bool) func(int64) bool {
 	return func(version int64) bool { return exists == (version == 1) }
 }
 
-// ackCreate is the acknowledgement of version 1.
+// ackCreate stores the user's ID and acknowledges version 1.
 func (l *lifecycle) ackCreate(id string) {
 	l.mu.Lock()
 	l.id = id
@@ -63,7 +64,7 @@ func (l *lifecycle) userID() string {
 	return l.id
 }
 
-// newLifecycle makes the next life of a writer.
+// newLifecycle adds a lifecycle for the next user that the named writer creates.
 func (o *orgModel) newLifecycle(writer string) *lifecycle {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -73,10 +74,11 @@ func (o *orgModel) newLifecycle(writer string) *lifecycle {
 	return l
 }
 
-// recentWindow is among how many of the newest lives a reader looks mostly: they change.
+// recentWindow is the number of newest lifecycles that readers prefer, because those users are the most likely to
+// change.
 const recentWindow = 64
 
-// randomLifecycle is a random one, nil when there is none.
+// randomLifecycle returns a random lifecycle, usually a recent one, or nil if there are none.
 func (o *orgModel) randomLifecycle(rng *rand.Rand) *lifecycle {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -20,7 +20,8 @@ import (
 	"domicile/test/region"
 )
 
-// capture sees every packet that passes the router, which is the only way out of a node's namespace, and notes who calls whom.
+// capture records the source and destination of all connections that pass through the router, which is the only way out
+// of a node's namespace.
 type capture struct {
 	socket *os.File
 
@@ -28,10 +29,11 @@ type capture struct {
 	flows map[flow]bool // guarded by mu
 }
 
-// flow goes from an address to an address with a port.
+// flow is traffic from an IP address to an IP address and port.
 type flow struct{ from, to string }
 
-// newFlowFilter is a socket filter for IPv4, the only protocol that is routed. It leaves out the packets of TCP connections that are open already.
+// newFlowFilter is a socket filter for IPv4, the only protocol that is routed. It drops the packets of established TCP
+// connections.
 var newFlowFilter = []unix.SockFilter{
 	{Code: unix.BPF_LD | unix.BPF_B | unix.BPF_ABS, K: 9},
 	{Code: unix.BPF_JMP | unix.BPF_JEQ, K: unix.IPPROTO_TCP, Jf: 4},
@@ -65,7 +67,7 @@ func (c *capture) read() {
 			return
 		}
 		payload := packet[4*(packet[0]&15):]
-		if packet[9] == unix.IPPROTO_ICMP && payload[0] == 3 { // the kernel's "unreachable", after a late answer
+		if packet[9] == unix.IPPROTO_ICMP && payload[0] == 3 { // "destination unreachable", which the kernel sends after a late response
 			continue
 		}
 		to := netip.AddrPortFrom(netip.AddrFrom4([4]byte(packet[16:])), binary.BigEndian.Uint16(payload[2:]))
@@ -81,13 +83,15 @@ func (c *capture) capturedFlows() map[flow]bool {
 	return maps.Clone(c.flows)
 }
 
-// compareResidency compares all that the nodes of both regions have called since they started with their residency reports.
+// compareResidency compares the residency reports of both regions with all connections that their nodes have opened
+// since they started.
 func compareResidency(ctx context.Context, h *harness) error {
 	us, eu := h.target.region, h.other.region
 	return errors.Join(sleep(ctx, 5*time.Second), h.packets.compare(ctx, us, eu), h.packets.compare(ctx, eu, us))
 }
 
-// compare wants in the report what was captured before it, and captured after it what is in the report.
+// compare checks a region's residency report in both directions. Every flow that was captured before the report was
+// requested must be in the report, and every address in the report must have been captured shortly afterward.
 func (c *capture) compare(ctx context.Context, r, foreign *region.Region) error {
 	var report api.Residency
 	before := c.capturedFlows()

@@ -17,7 +17,8 @@ import (
 	"domicile/test/region"
 )
 
-// claims are what every release with applications says of somebody. Members that came later are not looked at.
+// claims holds the claims that every release with support for applications issues. Claims that were added later are
+// ignored.
 type claims struct {
 	Role  string `json:"organization_role"`
 	Teams []team `json:"teams"`
@@ -28,10 +29,12 @@ type team struct {
 	Name string `json:"name"`
 }
 
-// catchUpTimeout is how long a node may take to apply what another one acknowledged, and a region to make its first signing key.
+// catchUpTimeout is how long a node may take to apply a write that another node acknowledged, and how long a region may
+// take to create its first signing key.
 const catchUpTimeout = 30 * time.Second
 
-// checkAllClaims asks every node that is ready about everybody who is signed in, as a proxy and as an application do.
+// checkAllClaims checks the claims of every signed-in user on every ready node, both as a reverse proxy and as an
+// application.
 func (f *signInFixture) checkAllClaims(ctx context.Context) error {
 	for _, node := range f.region.Nodes {
 		if node.PID() == 0 || !node.Ready(ctx) {
@@ -83,7 +86,8 @@ func (f *signInFixture) checkClaims(ctx context.Context, node *region.Node, u *t
 	return nil
 }
 
-// getWithSession sends a request to a node in the place of a balancer: under the name of the sign-in page, with somebody's session.
+// getWithSession sends a GET request to a node with the user's session cookie. Like a load balancer, it sets the Host
+// header to the host of the sign-in page.
 func (f *signInFixture) getWithSession(ctx context.Context, node *region.Node, u *testUser, path string) (*http.Response, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, node.URL+path, nil)
 	if err != nil {
@@ -98,7 +102,8 @@ func (f *signInFixture) getWithSession(ctx context.Context, node *region.Node, u
 	return resp, resp.Body.Close()
 }
 
-// forwardAuth asks as a reverse proxy does; known is false where the release has no such address.
+// forwardAuth checks the user's session as a reverse proxy would. The supported result is false if the release does not
+// have the endpoint.
 func (f *signInFixture) forwardAuth(ctx context.Context, node *region.Node, u *testUser) (header http.Header, supported bool, err error) {
 	resp, err := f.getWithSession(ctx, node, u, "/auth/verify")
 	switch {
@@ -112,7 +117,7 @@ func (f *signInFixture) forwardAuth(ctx context.Context, node *region.Node, u *t
 	return resp.Header, true, nil
 }
 
-// idTokenClaims signs in to the application and reads its ID token.
+// idTokenClaims signs the user in to the application and returns the claims of the ID token.
 func (f *signInFixture) idTokenClaims(ctx context.Context, node *region.Node, u *testUser) (claims, error) {
 	query := url.Values{
 		"response_type": {"code"}, "client_id": {f.application.ID}, "redirect_uri": {callbackURL}, "scope": {"openid"}, "state": {"s"}, "nonce": {"n"},
@@ -151,7 +156,8 @@ func (f *signInFixture) idTokenClaims(ctx context.Context, node *region.Node, u 
 	return c, json.Unmarshal(payload, &c)
 }
 
-// browserRequest sends a request with a browser's cookies and follows nothing. A body is a form.
+// browserRequest sends a request with the browser's cookies and does not follow redirects. If form is not empty, it is
+// sent as a URL-encoded body.
 func browserRequest(ctx context.Context, browser *oidctest.Browser, method, address, origin, form string) (int, string, error) {
 	request, err := http.NewRequestWithContext(ctx, method, address, strings.NewReader(form))
 	if err != nil {

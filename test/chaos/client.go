@@ -11,29 +11,31 @@ import (
 	"time"
 )
 
-// outcome is what a client knows of a request afterwards.
+// outcome classifies how a request ended from the client's point of view.
 type outcome string
 
 const (
-	outcomeResponded   outcome = "answered"  // any status but 503
-	outcomeUnavailable outcome = "refused"   // 503; a write may nevertheless be applied, when its answer was what took too long
-	outcomeLost        outcome = "lost"      // sent, perhaps, and never answered
+	outcomeResponded   outcome = "answered"  // any status other than 503
+	outcomeUnavailable outcome = "refused"   // status 503; a write may still have been applied if only its response timed out
+	outcomeLost        outcome = "lost"      // possibly sent, but no response arrived
 	outcomeUnreachable outcome = "unreached" // never sent
 )
 
-// response is the end of one request.
+// response is the result of one request.
 type response struct {
 	outcome    outcome
 	status     int
-	retryAfter time.Duration // of a 503; negative when it does not say
+	retryAfter time.Duration // Retry-After header of a 503; negative if it is missing
 	body       []byte
-	err        error // of lost and unreached
+	err        error // set for outcomeLost and outcomeUnreachable
 }
 
-// requestTimeout is how long a client waits: more than the bounded wait of the product, so that its answer is what ends a request.
+// requestTimeout is how long a client waits for a response. It is longer than a node's own timeout, so that the node
+// responds before the client gives up.
 const requestTimeout = 9 * time.Second
 
-// client is one client's kept connections, one per node. It repeats nothing by itself, as most HTTP libraries would.
+// client is an HTTP client with one persistent connection per node. Unlike most HTTP libraries, it never retries a
+// request.
 type client struct {
 	token string
 	conns []conn

@@ -14,15 +14,15 @@ import (
 	"domicile/cluster"
 )
 
-// diskDir is the part of a node's directory that becomes a disk of its own.
+// diskDir is the subdirectory of a node's directory on which a separate file system can be mounted.
 const diskDir = "disk"
 
-// diskHeadroom is how much larger than its content a small disk is made.
+// diskHeadroom is the amount of free space that a node's tmpfs starts with.
 const diskHeadroom = 512 << 20
 
 func diskPath(tn *testNode) string { return filepath.Join(tn.node.Dir(), diskDir) }
 
-// rehouse moves the data of every node onto a small memory disk of its own, one node after the other.
+// moveAllToMemory moves each node's data to its own small tmpfs, one node at a time.
 func moveAllToMemory(ctx context.Context, h *harness) error {
 	for _, tn := range h.target.nodes {
 		inMemory, err := isTmpfs(diskPath(tn))
@@ -53,7 +53,7 @@ func isTmpfs(dir string) (bool, error) {
 	return int64(stat.Type) == tmpfsMagic, nil
 }
 
-// moveToMemory mounts a memory disk where the directory was, with its content.
+// moveToMemory replaces dir with a tmpfs that has the same contents.
 func moveToMemory(dir string) error {
 	size, err := dirSize(dir)
 	if err != nil {
@@ -75,7 +75,7 @@ func moveToMemory(dir string) error {
 	return os.RemoveAll(old)
 }
 
-// unmount takes the memory disks away, so that the run's directory can be removed.
+// unmount unmounts the nodes' tmpfs file systems so that the run's directory can be removed.
 func unmount(nodes []*testNode) error {
 	for _, tn := range nodes {
 		inMemory, err := isTmpfs(diskPath(tn))
@@ -103,8 +103,8 @@ func dirSize(dir string) (total int64, err error) {
 	return total, err
 }
 
-// failDisk makes the leader's disk say that changes were not written, and most of them are. The node has to end before anybody
-// hears of it.
+// failDisk makes the leader's disk report write errors, although most of the data is in fact written. The node must
+// exit before any client sees these errors.
 func failDisk(ctx context.Context, t *trial) error {
 	leader, err := t.cluster.leader(ctx)
 	if err != nil {
@@ -126,8 +126,8 @@ func failDisk(ctx context.Context, t *trial) error {
 	return err
 }
 
-// fillDisk fills the leader's disk up to a percentage with a ballast file for a while. The node may refuse, hand over or end;
-// the region goes on.
+// fillDisk returns a fault that temporarily fills the leader's disk to the given percentage with a ballast file. The
+// node may reject requests, transfer leadership or exit, but the region must stay available.
 func fillDisk(percent int64) func(context.Context, *trial) error {
 	return func(ctx context.Context, t *trial) error {
 		leader, err := t.cluster.leader(ctx)
@@ -147,7 +147,8 @@ func fillDisk(percent int64) func(context.Context, *trial) error {
 	}
 }
 
-// killIfStuck ends a node that does not become whole by itself, to be started again.
+// killIfStuck kills the node if the region does not recover within 10 seconds, so that the node is restarted at the end
+// of the trial.
 func (t *trial) killIfStuck(ctx context.Context, tn *testNode) error {
 	waitCtx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
@@ -157,7 +158,7 @@ func (t *trial) killIfStuck(ctx context.Context, tn *testNode) error {
 	return tn.node.Kill()
 }
 
-// writeBallast writes a file until that much of its disk is used.
+// writeBallast writes to the file at path until the given percentage of its file system is used.
 func writeBallast(path string, percent int64) error {
 	file, err := os.Create(path)
 	if err != nil {

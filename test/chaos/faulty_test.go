@@ -16,20 +16,20 @@ import (
 	"domicile/test/region"
 )
 
-// buggyServer is a small directory behind three listeners that breaks one promise of the product on purpose.
+// buggyServer is a small SCIM directory behind three listeners that deliberately violates one guarantee.
 type buggyServer struct {
 	bug string
 
 	mu        sync.Mutex
 	users     []user          // guarded by mu
-	old       []user          // as they were some writes ago; guarded by mu
+	old       []user          // the users as of a few writes ago; guarded by mu
 	members   map[string]bool // guarded by mu
 	writes    int             // guarded by mu
-	chances   int             // to make the fault; guarded by mu
-	triggered int             // how often it was made; guarded by mu
+	chances   int             // opportunities to trigger the bug; guarded by mu
+	triggered int             // number of times the bug was triggered; guarded by mu
 }
 
-// The faults, and a part of what the checker says of each.
+// bugs maps each simulated bug to a substring of the violation that the checker must report.
 var bugs = map[string]string{
 	"none":                     "",
 	"loses a write":            "",
@@ -46,7 +46,8 @@ var bugs = map[string]string{
 	"derives another team":     "has 0 members",
 }
 
-// shouldTrigger makes the fault at every 20th write that it can concern.
+// shouldTrigger reports whether to trigger the named bug now. If the server has that bug, it is triggered on every 20th
+// call.
 func (s *buggyServer) shouldTrigger(bug string) bool {
 	if s.bug != bug {
 		return false
@@ -101,7 +102,7 @@ func (s *buggyServer) handler(node int) http.Handler {
 	return mux
 }
 
-// withWriteBugs makes the faults that any write may meet.
+// withWriteBugs wraps a handler with the bugs that can affect any write.
 func (s *buggyServer) withWriteBugs(next func(*http.Request) (int, any)) func(*http.Request) (int, any) {
 	return func(r *http.Request) (int, any) {
 		s.writes++
@@ -109,7 +110,7 @@ func (s *buggyServer) withWriteBugs(next func(*http.Request) (int, any)) func(*h
 			s.old = slices.Clone(s.users)
 		}
 		switch {
-		case s.writes < 20: // while the writers make what they own
+		case s.writes < 20: // the writers are still creating their resources
 		case s.shouldTrigger("unauthorized for a while"):
 			return 401, nil
 		case s.shouldTrigger("refuses at once"), s.shouldTrigger("no Retry-After"):
@@ -192,7 +193,7 @@ func decodePatchOperation(r *http.Request) map[string]any {
 	return body.Operations[0]
 }
 
-// get serves old users on one node when reads are to be stale.
+// get returns the handler that reads a user. With the "stale reads" bug, one node serves outdated users.
 func (s *buggyServer) get(node int) func(*http.Request) (int, any) {
 	return func(r *http.Request) (int, any) {
 		users := s.users
@@ -254,10 +255,11 @@ func (s *buggyServer) access(r *http.Request) (int, any) {
 	return 200, map[string]any{"role": "member", "teams": teams}
 }
 
-// sharedTeam is the team of the one group.
+// sharedTeam is the ID of the team that is derived from the shared group.
 var sharedTeam = directory.AutomaticTeam("o", "everybody")
 
-// TestChecker_detectsViolations runs the real clients and the real audit on directories that break one promise each.
+// TestChecker_detectsViolations runs the real clients and the real audit against servers that each violate one
+// guarantee.
 func TestChecker_detectsViolations(t *testing.T) {
 	for bug, want := range bugs {
 		t.Run(bug, func(t *testing.T) {
@@ -278,7 +280,8 @@ func TestChecker_detectsViolations(t *testing.T) {
 	}
 }
 
-// runChecker lets clients work on a directory until they have written enough, audits it, and returns what was found.
+// runChecker runs clients against the server until they have sent enough writes, audits the server, and returns the
+// statistics.
 func runChecker(t *testing.T, buggy *buggyServer) *stats {
 	t.Helper()
 	r := &region.Region{Options: region.Options{ID: "us"}, Client: http.DefaultClient}

@@ -14,7 +14,7 @@ import (
 	"domicile/test/region"
 )
 
-// userEvent is an event about somebody whose name counts the changes.
+// userEvent returns an event for a user. The mirror treats a numeric display name as a change counter.
 func userEvent(id, action, user, name string) api.Event {
 	return api.Event{ID: id, Type: "user." + action, Organization: "o", User: &api.EventUser{ID: user, DisplayName: name}}
 }
@@ -27,10 +27,10 @@ func TestMirror_detectsViolations(t *testing.T) {
 	}
 	for name, tc := range map[string]struct {
 		events   []api.Event
-		next     string      // "": the last one
-		unsaved  []api.Event // came before a crash
-		snapshot facts       // as of 6.0
-		want     string      // part of the fault; "": none
+		next     string      // defaults to the ID of the last event
+		unsaved  []api.Event // events that were read before a crash
+		snapshot facts       // snapshot at position 6.0.0
+		want     string      // substring of the violation; empty if none is expected
 	}{
 		"nothing":              {events: []api.Event{ada, second}, unsaved: []api.Event{ada}, snapshot: facts{"user ada": updatedFact}},
 		"one is left out":      {events: []api.Event{ada, userEvent("7.0.0", "updated", "ada", "2")}, want: "cannot follow"},
@@ -76,9 +76,9 @@ func TestMirror_detectsViolations(t *testing.T) {
 func TestDeliveryChecker_detectsViolations(t *testing.T) {
 	feed := []api.Event{userEvent("1.0.0", "created", "old", ""), userEvent("5.0.0", "created", "ada", ""), userEvent("6.0.0", "created", "alan", ""), userEvent("7.0.0", "deleted", "ada", "")}
 	for name, tc := range map[string]struct {
-		delivered string // ids; ! marks another text, ? that a snapshot is needed
-		pending   int    // what is left
-		want      string // part of the fault; "": none
+		delivered string // delivered IDs; the suffix ! marks a modified body, and ? a snapshot.needed event
+		pending   int    // number of events that remain undelivered
+		want      string // substring of the error; empty if none is expected
 	}{
 		"in order":                     {delivered: "5.0.0 6.0.0 7.0.0"},
 		"repeats":                      {delivered: "5.0.0 6.0.0 5.0.0 6.0.0 7.0.0 7.0.0"},
@@ -129,7 +129,7 @@ func TestDeliveryChecker_detectsViolations(t *testing.T) {
 func TestDeliveryChecker_allowsSnapshotOnlyIfFeedIsFull(t *testing.T) {
 	now := time.Now()
 	for name, tc := range map[string]struct {
-		written time.Time // of the events after the position of snapshot.needed
+		written time.Time // time of the events after the position of snapshot.needed
 		wantErr bool
 	}{
 		"the feed was full":       {written: now.Add(-time.Second)},

@@ -16,7 +16,7 @@ import (
 	"time"
 )
 
-// settings of one run.
+// settings holds the command-line flags.
 type settings struct {
 	binary  string
 	seed    uint64
@@ -78,7 +78,8 @@ func parseFlags() (settings, error) {
 	return s, nil
 }
 
-// run gives a run its directory, which is kept after a failure.
+// run runs the chaos or upgrade test. Unless -dir is set, it creates a temporary directory, which it deletes only if
+// the test passes.
 func run(ctx context.Context, s settings) (err error) {
 	if s.dir == "" {
 		if s.dir, err = os.MkdirTemp("", "domicile-chaos-"); err != nil {
@@ -96,7 +97,8 @@ func run(ctx context.Context, s settings) (err error) {
 	return runChaos(ctx, s)
 }
 
-// runChaos is the whole run inside its namespaces. Any broken promise is an error.
+// runChaos runs the chaos test and returns an error if any guarantee was violated. It must be called inside the
+// namespaces.
 func runChaos(ctx context.Context, s settings) error {
 	began := time.Now()
 	fmt.Printf("seed %d, files in %s, %d processors, load %s\n", s.seed, s.dir, runtime.NumCPU(), loadAverage())
@@ -121,7 +123,7 @@ func runChaos(ctx context.Context, s settings) error {
 	return nil
 }
 
-// loadAverage is what the machine is busy with, others included.
+// loadAverage returns the machine's load averages, which include unrelated processes.
 func loadAverage() string {
 	raw, err := os.ReadFile("/proc/loadavg")
 	if err != nil {

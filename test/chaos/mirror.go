@@ -20,30 +20,31 @@ import (
 	"domicile/internal/api"
 )
 
-// mirror is an application that keeps a copy of the region by following its change feed, each time at another node.
+// mirror is an application that maintains a copy of the region's data by reading the change feed. It sends each request
+// to a random node.
 type mirror struct {
 	cluster *testCluster
 	rng     *rand.Rand
 	client  *client
-	onEvent func(*api.Event) // is given each event once; nil: nobody is
+	onEvent func(*api.Event) // called once for each event; may be nil
 
 	state         regionFacts
-	cursor        string        // saved with the copy
-	unsaved       []api.Event   // of the page that it had read when it crashed
-	pending       *feedSnapshot // a snapshot that was read, until the copy has come as far
+	cursor        string        // feed position of state
+	unsaved       []api.Event   // events that were read but not saved before a simulated crash
+	pending       *feedSnapshot // snapshot to compare with once the cursor reaches its position
 	discrepancies []discrepancy
 	lags          []time.Duration
 }
 
-// discrepancy is a discrepancy that is a fault unless an organization had been deleted or moved by then. That event replaces the events of the
-// organization that were not read yet, and it comes later in the feed.
+// A discrepancy is a violation unless the organization had already been deleted or moved when it was found. The
+// deletion or move event replaces the organization's unread events, and appears later in the feed.
 type discrepancy struct {
-	organization string // "": any
+	organization string // empty matches any organization
 	at           time.Time
 	text         string
 }
 
-// feedSnapshot is a region as of a place in its feed.
+// feedSnapshot is the state of a region at a position in its feed.
 type feedSnapshot struct {
 	regionFacts
 	position directory.EventPosition
@@ -65,7 +66,8 @@ func (m *mirror) run(ctx context.Context) {
 	}
 }
 
-// step reads a page, and now and then crashes before it has saved it, hangs, or reads a snapshot.
+// step reads and applies one page of events. At random, it also simulates a crash before the page is saved, hangs, or
+// reads a snapshot.
 func (m *mirror) step(ctx context.Context) (pause time.Duration) {
 	page, ok := m.readPage(1)
 	if !ok {
@@ -84,7 +86,7 @@ func (m *mirror) step(ctx context.Context) (pause time.Duration) {
 	return max(pause, 20*time.Millisecond)
 }
 
-// get reads from a node that a balancer chooses.
+// get sends a request to the events API of a node that the load balancer chooses.
 func (m *mirror) get(kind, path string) (response, bool) {
 	node := m.cluster.route(m.rng.IntN(len(m.cluster.nodes)), 0)
 	began := time.Now()
@@ -95,7 +97,7 @@ func (m *mirror) get(kind, path string) (response, bool) {
 	return resp, resp.outcome == outcomeResponded && resp.status == http.StatusOK
 }
 
-// readPage reads what comes after the cursor.
+// readPage reads the events after the cursor.
 func (m *mirror) readPage(wait int) (page api.Events, ok bool) {
 	resp, ok := m.get("events", "?"+url.Values{"after": {m.cursor}, "page_size": {"1000"}, "wait": {strconv.Itoa(wait)}}.Encode())
 	if !ok {
@@ -108,7 +110,8 @@ func (m *mirror) readPage(wait int) (page api.Events, ok bool) {
 	return page, true
 }
 
-// readSnapshot reads the region as it is. The copy has to be the same once it has come to that place.
+// readSnapshot reads a snapshot of the region. The mirror's state must equal the snapshot once the cursor reaches the
+// snapshot's position.
 func (m *mirror) readSnapshot() {
 	resp, ok := m.get("snapshot", "/snapshot")
 	if !ok {
@@ -136,7 +139,7 @@ func (m *mirror) readSnapshot() {
 	}
 }
 
-// applyPage applies a page to the copy, and saves it with its cursor.
+// applyPage applies a page of events to the mirror's state and advances the cursor.
 func (m *mirror) applyPage(page *api.Events) {
 	m.checkUnsaved(page.Events)
 	m.checkPending()
@@ -162,7 +165,7 @@ func (m *mirror) applyPage(page *api.Events) {
 	}
 }
 
-// checkUnsaved checks that a page that was requested again begins with the same events.
+// checkUnsaved checks that a page that is requested again after a crash starts with the same events as before.
 func (m *mirror) checkUnsaved(reread []api.Event) {
 	for _, event := range m.unsaved {
 		if len(reread) > 0 && reread[0].ID == event.ID {
@@ -174,7 +177,7 @@ func (m *mirror) checkUnsaved(reread []api.Event) {
 	m.unsaved = nil
 }
 
-// advance goes to the place of the next event.
+// advance moves the cursor to the next event and checks that the events are in order.
 func (m *mirror) advance(next string) {
 	from, err := events.ParseCursor(m.cursor)
 	to, err2 := events.ParseCursor(next)
@@ -191,7 +194,8 @@ func (m *mirror) advance(next string) {
 	m.cursor = next
 }
 
-// checkPending compares the copy with the snapshot once it has come to its place, and goes on with the snapshot.
+// checkPending compares the mirror's state with the pending snapshot if the cursor has reached the snapshot's position.
+// The snapshot then replaces the state.
 func (m *mirror) checkPending() {
 	if m.pending == nil || events.Cursor(m.pending.position) != m.cursor {
 		return
@@ -212,7 +216,8 @@ func (m *mirror) addDiscrepancy(organization, format string, args ...any) {
 	m.discrepancies = append(m.discrepancies, discrepancy{organization, time.Now(), fmt.Sprintf(format, args...)})
 }
 
-// reportDiscrepancies reports the discrepancies that no deletion has explained. The mirror must be at the end of the feed.
+// reportDiscrepancies records a violation for each discrepancy that no deletion has explained. The mirror must be at
+// the end of the feed.
 func (m *mirror) reportDiscrepancies() {
 	for _, d := range m.discrepancies {
 		m.violationf("%s", d.text)
@@ -220,7 +225,7 @@ func (m *mirror) reportDiscrepancies() {
 	m.discrepancies = nil
 }
 
-// catchUp reads all that there is, while nobody writes.
+// catchUp reads the feed to its end. The writers must be paused.
 func (m *mirror) catchUp(ctx context.Context) {
 	for lastRead := time.Now(); ctx.Err() == nil; {
 		page, ok := m.readPage(0)
@@ -241,17 +246,18 @@ func (m *mirror) catchUp(ctx context.Context) {
 	}
 }
 
-// compare compares the copy with what a node lists, while nobody writes.
+// compare compares the mirror's state with a node's inventory. The writers must be paused.
 func (m *mirror) compare(org *orgModel, found *inventory, tn *testNode) {
 	for _, difference := range m.state[org.id].differences(found.facts(org)) {
 		m.violationf("%s %s", tn.node.Name, difference)
 	}
 }
 
-// regionFacts are what a mirror knows, by organization.
+// regionFacts is the state of a mirror, indexed by organization ID.
 type regionFacts map[string]facts
 
-// facts are what is known of an organization: what each thing is called, and who is where.
+// facts is the state of an organization as key-value pairs, which hold the names of its resources, its memberships and
+// its roles.
 type facts map[string]string
 
 func (r regionFacts) apply(e *api.Event) error {
@@ -269,7 +275,7 @@ func endsOrganization(e *api.Event) bool {
 	return e.Type == "organization.deleted" || e.Type == "organization.moved"
 }
 
-// apply changes the facts as an event says. It is an error if the event cannot follow those before it.
+// apply updates the facts with an event. It returns an error if the event is inconsistent with the earlier events.
 func (f facts) apply(e *api.Event) error {
 	key, value := factOf(e)
 	old, exists := f[key]
@@ -292,7 +298,8 @@ func (f facts) apply(e *api.Event) error {
 	return nil
 }
 
-// isNextVersion reports whether no change was left out between two states of a user. Names that are numbers count the changes.
+// isNextVersion reports whether no change was skipped between two states of a user. It can detect a skipped change only
+// if the display name is a counter.
 func isNextVersion(old, next string) bool {
 	before, _, _ := strings.Cut(old, " ")
 	after, _, _ := strings.Cut(next, " ")
@@ -300,7 +307,7 @@ func isNextVersion(old, next string) bool {
 	return err != nil || after == strconv.Itoa(a+1)
 }
 
-// factOf returns what an event is about, and what it says of that.
+// factOf returns the key of the fact that an event changes, and the new value.
 func factOf(e *api.Event) (key, value string) {
 	key, _, _ = strings.Cut(e.Type, ".")
 	switch {
@@ -322,12 +329,12 @@ func factOf(e *api.Event) (key, value string) {
 	return key, value
 }
 
-// userFact is what is known of a person, who is called by the user name where there is no other.
+// userFact returns the value of a user's fact. The display name defaults to the user name.
 func userFact(displayName, userName, externalID string) string {
 	return cmp.Or(displayName, userName) + " " + userName + " " + externalID
 }
 
-// differences says where facts are not those that they should be.
+// differences returns a sorted list of messages that describe how f differs from want.
 func (f facts) differences(want facts) (all []string) {
 	for key := range want {
 		if got, ok := f[key]; !ok || got != want[key] {
@@ -342,7 +349,7 @@ func (f facts) differences(want facts) (all []string) {
 	return slices.Sorted(slices.Values(all))
 }
 
-// facts returns what a mirror should know of an organization whose people and group were listed.
+// facts returns the facts that a mirror should have for the organization in the inventory.
 func (i *inventory) facts(org *orgModel) facts {
 	team := "team " + string(directory.AutomaticTeam(directory.OrganizationID(org.id), directory.ResourceID(org.group)))
 	all := facts{"organization": org.slug, "group " + org.group: groupName, team: groupName}

@@ -14,8 +14,9 @@ import (
 	"domicile/test/region"
 )
 
-// moveOrganization moves an organization to a second cluster of the region while its identity provider writes. The leaders of both clusters are
-// killed while it is frozen. Every write is there once afterwards, and nobody else may notice.
+// moveOrganization moves an organization to a second cluster of the region while its identity provider keeps writing.
+// It kills the leaders of both clusters while the organization is frozen. Afterward every write must have been applied
+// exactly once, and other organizations must not have been affected.
 func moveOrganization(ctx context.Context, t *trial) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
 	defer cancel()
@@ -74,12 +75,13 @@ func killWhenFrozen(ctx context.Context, t *trial, o region.Organization, second
 			return err
 		}
 	}
-	_ = sleep(ctx, time.Duration(t.rng.IntN(100))*time.Millisecond) // so that trials meet each of its requests
+	_ = sleep(ctx, time.Duration(t.rng.IntN(100))*time.Millisecond) // vary which request of the move is interrupted
 	t.beginFault(old, faultCrash)
 	return errors.Join(old.node.Kill(), next.node.Kill(), t.awaitNewLeader(ctx, old))
 }
 
-// provisionDuringMove creates users at whichever node takes them, until the new cluster has taken some, and counts them.
+// provisionDuringMove creates users on whichever node accepts them until the new cluster has accepted 10. It returns
+// the total number of users created.
 func provisionDuringMove(ctx context.Context, o region.Organization, from, to *region.Region) (created int, err error) {
 	nodes := slices.Concat(from.Nodes, to.Nodes)
 	for atDestination := 0; atDestination < 10 && err == nil; created++ {
@@ -87,7 +89,7 @@ func provisionDuringMove(ctx context.Context, o region.Organization, from, to *r
 		err = retry(ctx, func(try int) error {
 			node := nodes[try%len(nodes)]
 			status, _, err := region.Call(ctx, from.Client, http.MethodPost, o.SCIM(node)+"/Users", o.Token, "application/scim+json", user)
-			if status != http.StatusCreated && status != http.StatusConflict { // which follows an answer that was lost
+			if status != http.StatusCreated && status != http.StatusConflict { // a retry after a lost response results in a conflict
 				return errors.Join(fmt.Errorf("create a user: status %d", status), err)
 			}
 			if slices.Contains(to.Nodes, node) {
@@ -99,7 +101,7 @@ func provisionDuringMove(ctx context.Context, o region.Organization, from, to *r
 	return created, err
 }
 
-// retry tries something again and again, for as long as ctx lasts.
+// retry calls do until it succeeds or ctx is done, and returns the last error.
 func retry(ctx context.Context, do func(try int) error) error {
 	for try := 0; ; try++ {
 		if err := do(try); err == nil || sleep(ctx, 20*time.Millisecond) != nil {

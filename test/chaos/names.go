@@ -11,10 +11,10 @@ import (
 	"domicile/internal/egress/dnstest"
 )
 
-// nameServer is where the run answers for the nodes' names, on the router.
+// nameServer is the address of the DNS server that resolves the nodes' names. The server runs on the router.
 const nameServer = "198.18.0.53"
 
-// startDNS starts the name server and makes it the only one that processes of the run know.
+// startDNS starts the DNS server and makes it the only name server for all processes in the run.
 func startDNS(dir string) (*dnstest.Server, error) {
 	if err := runIP("addr add " + nameServer + "/32 dev lo"); err != nil {
 		return nil, err
@@ -33,7 +33,7 @@ func startDNS(dir string) (*dnstest.Server, error) {
 	return server, nil
 }
 
-// registerName gives a node's address a name, under which its peers know it.
+// registerName adds a DNS name for a node's address. The node's peers connect to it by that name.
 func (n *network) registerName(name, host string) error {
 	address, err := netip.ParseAddr(host)
 	if err != nil {
@@ -44,7 +44,7 @@ func (n *network) registerName(name, host string) error {
 	return nil
 }
 
-// withHostName returns a node's host:port with its name in place of the address.
+// withHostName replaces the IP address in a node's host:port with its DNS name.
 func (n *network) withHostName(peer string) string {
 	host, port, err := net.SplitHostPort(peer)
 	if err != nil || n.hosts[host] == "" {

@@ -13,24 +13,24 @@ import (
 	"domicile/internal/egress/dnstest"
 )
 
-// nemesis is one kind of strike.
+// A nemesis injects one kind of fault.
 type nemesis struct {
 	name          string
 	goal          goal
-	limit         time.Duration // a gap above it fails the run
-	allNodes      bool          // strikes every node, so that all acknowledgements count
+	limit         time.Duration // a longer gap fails the run
+	allNodes      bool          // the fault affects every node, so acknowledgments from faulted nodes count too
 	trials, short int
-	prepare       func(ctx context.Context, h *harness) error // once, before the trials; nil: nothing
+	prepare       func(ctx context.Context, h *harness) error // called once before the trials; may be nil
 	inject        func(ctx context.Context, t *trial) error
 }
 
-// goal is what the gap should be; zero means that there is none.
+// goal holds the targets for the median and the worst gap. Zero means no target.
 type goal struct{ median, worst time.Duration }
 
 const defaultGapLimit = 2 * time.Second
 
-// nemeses is the table of strikes, in the order of the run. Disks come last: they move the data into small memory disks,
-// whose fsync costs nothing.
+// nemeses returns all faults in the order in which they run. The faults that fill a disk come last, because they move
+// the data to tmpfs, where fsync takes no time.
 func nemeses(kills int) []nemesis {
 	second := time.Second
 	handover := goal{median: 15 * time.Millisecond}
@@ -61,31 +61,31 @@ func nemeses(kills int) []nemesis {
 	}
 }
 
-// trial is one strike.
+// A trial is a single injection of a fault.
 type trial struct {
 	cluster   *testCluster
 	rng       *rand.Rand
-	spanStart time.Time // when the span that is measured now began; zero: none is
-	measured  []span    // whose longest gap is reported beside the goal; the whole trial is judged by the limit
+	spanStart time.Time // start of the span being measured, or zero if there is none
+	measured  []span    // spans whose gaps are compared with the goal; the limit applies to the whole trial
 	ended     time.Time
 
 	startExtraCluster func(context.Context) (*testCluster, error)
 }
 
-// beginFault excuses a place and begins to measure. It comes just before the deed.
+// beginFault marks a node as faulted and starts measuring. Call it immediately before injecting the fault.
 func (t *trial) beginFault(tn *testNode, kind faultKind) {
 	tn.beginFault(kind)
 	t.startMeasuring()
 }
 
-// startMeasuring begins to measure, unless it does already.
+// startMeasuring starts a measured span, unless one is already in progress.
 func (t *trial) startMeasuring() {
 	if t.spanStart.IsZero() {
 		t.spanStart = time.Now()
 	}
 }
 
-// stopMeasuring ends what is measured.
+// stopMeasuring ends the current measured span, if any.
 func (t *trial) stopMeasuring() {
 	if !t.spanStart.IsZero() {
 		t.measured = append(t.measured, span{t.spanStart, time.Now()})
@@ -93,7 +93,7 @@ func (t *trial) stopMeasuring() {
 	}
 }
 
-// awaitNewLeader waits until the others, but for those that cannot answer, follow one of themselves.
+// awaitNewLeader waits until all nodes other than old and the frozen ones report a leader other than old.
 func (t *trial) awaitNewLeader(ctx context.Context, old *testNode, frozen ...*testNode) error {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
@@ -135,15 +135,15 @@ func killLeader(ctx context.Context, t *trial) error {
 	return err
 }
 
-// killLeaderWithoutDNS kills the leader while the name server does not answer.
+// killLeaderWithoutDNS kills the leader while the DNS server does not respond.
 func killLeaderWithoutDNS(ctx context.Context, t *trial) error {
 	t.cluster.dns.SetMode(dnstest.Silent)
 	defer t.cluster.dns.SetMode(dnstest.Normal)
 	return killLeader(ctx, t)
 }
 
-// freezeSuccessor has the leader hand over while a follower hangs: to that one, which has to fail, and to any. Nobody else may
-// notice.
+// freezeSuccessor freezes a follower and requests two leadership transfers: one to that follower, which must fail, and
+// one to any node. Clients of the other nodes must not be affected.
 func freezeSuccessor(ctx context.Context, t *trial) error {
 	leader, err := t.cluster.leader(ctx)
 	if err != nil {
@@ -176,11 +176,11 @@ func pauseLeader(ctx context.Context, t *trial) error {
 	return errors.Join(err, leader.node.Signal(syscall.SIGCONT))
 }
 
-// partitionDuration is how long a node is cut off: longer than the bounded wait.
+// partitionDuration is how long a node is cut off. It is longer than a node waits for a leader before it returns 503.
 const partitionDuration = 8 * time.Second
 
-// partitionLeader drops what goes in some directions between the leader and the others. Its clients still reach it, so it must answer
-// them all.
+// partitionLeader returns a fault that drops packets between the leader and the other nodes in the selected directions.
+// Clients can still reach the old leader, so it must respond to every request.
 func partitionLeader(selectDirections func(one string, others []string) []direction) func(context.Context, *trial) error {
 	return func(ctx context.Context, t *trial) error {
 		leader, err := t.cluster.leader(ctx)
@@ -209,7 +209,8 @@ func stopLeader(ctx context.Context, t *trial) error {
 	return t.stop(leader)
 }
 
-// stop ends a node in order. What is measured ends with it: restarting takes the machine's cores away from the others.
+// stop shuts a node down gracefully. The measured span ends when the node exits, because its restart takes CPU time
+// away from the other nodes.
 func (t *trial) stop(tn *testNode) error {
 	t.beginFault(tn, faultShutdown)
 	defer t.stopMeasuring()
@@ -250,7 +251,7 @@ func killAll(_ context.Context, t *trial) error {
 	return nil
 }
 
-// changeAllAddresses ends all nodes, which come back under other peer addresses.
+// changeAllAddresses kills all nodes and assigns them new peer addresses for their next start.
 func changeAllAddresses(ctx context.Context, t *trial) error {
 	return errors.Join(killAll(ctx, t), t.cluster.region.ChangePeerPorts())
 }

@@ -17,11 +17,11 @@ import (
 	"domicile/internal/egress/dnstest"
 )
 
-// inNamespaceEnv tells a process that it is the one inside the namespaces.
+// inNamespaceEnv is the environment variable that is set for the child process that runs inside the namespaces.
 const inNamespaceEnv = "DOMICILE_CHAOS_INSIDE"
 
-// runInNamespaces runs this program again in namespaces of its own, and returns its exit code. Processes, links and mounts that it
-// makes there end with it, however it ends.
+// runInNamespaces runs this program again in new namespaces and returns its exit code. All processes, links and mounts
+// that the child creates disappear when it exits, even if it crashes.
 func runInNamespaces() int {
 	self, err := os.Executable()
 	if err != nil {
@@ -41,7 +41,7 @@ func runInNamespaces() int {
 		cmd.SysProcAttr.UidMappings = []syscall.SysProcIDMap{{ContainerID: 0, HostID: os.Getuid(), Size: 1}}
 		cmd.SysProcAttr.GidMappings = []syscall.SysProcIDMap{{ContainerID: 0, HostID: os.Getgid(), Size: 1}}
 	}
-	err = cmd.Run() // an interrupt reaches the inner process by itself
+	err = cmd.Run() // the child receives interrupts directly, so they need no forwarding
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
 		return max(1, exit.ExitCode())
 	}
@@ -52,15 +52,16 @@ func runInNamespaces() int {
 	return 0
 }
 
-// network is the links between the run and its nodes. The run's own namespace is the router.
+// network manages the links between the test process and the nodes. The namespace of the test process acts as the
+// router.
 type network struct {
 	links    int
 	services byte
 	dns      *dnstest.Server
-	hosts    map[string]string // the nodes' names, by address
+	hosts    map[string]string // DNS name of each node, by IP address
 }
 
-// setUpNetwork makes the fresh namespaces usable.
+// setUpNetwork sets up mounts, routing and DNS in the new namespaces.
 func setUpNetwork(dir string) (*network, error) {
 	for _, tool := range []string{"ip", "nsenter"} {
 		if _, err := exec.LookPath(tool); err != nil {
@@ -83,7 +84,7 @@ func setUpNetwork(dir string) (*network, error) {
 	return &network{dns: dns, hosts: make(map[string]string)}, err
 }
 
-// addHost makes a namespace for a node and a link to it, and returns the node's address.
+// addHost creates a network namespace for a node, links it to the router, and returns the node's address.
 func (n *network) addHost(name string) (string, error) {
 	n.links++
 	router, host := fmt.Sprintf("198.18.%d.1", n.links), fmt.Sprintf("198.18.%d.2", n.links)
@@ -110,7 +111,8 @@ func (n *network) addHost(name string) (string, error) {
 	)
 }
 
-// addService gives a program beside the run an address and a name, and returns the address. Nodes may call private addresses only.
+// addService assigns an IP address and a DNS name to a service in the test process, and returns the address. The
+// address is in the private range that the nodes are allowed to connect to.
 func (n *network) addService(name string) (string, error) {
 	n.services++
 	address := netip.AddrFrom4([4]byte{10, 0, 0, n.services})
@@ -118,7 +120,8 @@ func (n *network) addService(name string) (string, error) {
 	return address.String(), runIP("addr add " + address.String() + "/32 dev lo")
 }
 
-// expose serves a loopback address to the nodes over https, until the run ends. They trust the certificate, see newReceiver.
+// expose makes a loopback address available to the nodes over HTTPS until the run ends. The nodes trust the certificate
+// because newReceiver installs it.
 func (n *network) expose(target string) (string, error) {
 	host := fmt.Sprintf("idp-%d.example.com", n.services)
 	address, err := n.addService(host)
@@ -134,15 +137,16 @@ func (n *network) expose(target string) (string, error) {
 	return "https://" + host, nil
 }
 
-// nsenterCommand is the command line that runs a process in a node's namespace, under the process id of the launcher.
+// nsenterCommand returns a command prefix that runs a program in a node's namespace. The program keeps the process ID
+// of nsenter.
 func nsenterCommand(name string) []string {
 	return []string{"nsenter", "--net=" + filepath.Join("/run/netns", name)}
 }
 
-// direction is one way between two nodes, by address.
+// direction identifies the traffic from one node's address to another's.
 type direction struct{ from, to string }
 
-// bothDirections are all directions between one node and others.
+// bothDirections returns the outbound and inbound directions between one node and the others.
 func bothDirections(one string, others []string) []direction {
 	return append(outboundDirections(one, others), inboundDirections(one, others)...)
 }
@@ -163,10 +167,10 @@ func inboundDirections(one string, others []string) []direction {
 	return all
 }
 
-// blockTraffic drops, without a word, whatever is sent in these directions.
+// blockTraffic silently drops all packets that are sent in the given directions.
 func blockTraffic(directions []direction) error { return changeRules("add", directions) }
 
-// unblockTraffic undoes cut.
+// unblockTraffic undoes blockTraffic.
 func unblockTraffic(directions []direction) error { return changeRules("del", directions) }
 
 func changeRules(verb string, directions []direction) error {
@@ -177,10 +181,10 @@ func changeRules(verb string, directions []direction) error {
 	return runIP(lines...)
 }
 
-// runIP runs lines of the ip command in the run's own namespace.
+// runIP runs ip(8) commands in the router's namespace.
 func runIP(lines ...string) error { return runIPBatch(lines) }
 
-// runIPIn runs them in a node's namespace.
+// runIPIn runs ip(8) commands in the named node's namespace.
 func runIPIn(name string, lines ...string) error { return runIPBatch(lines, "-n", name) }
 
 func runIPBatch(lines []string, args ...string) error {

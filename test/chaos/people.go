@@ -24,40 +24,41 @@ import (
 	"domicile/test/region"
 )
 
-// signInFixture sign in on the released binary and stay signed in. Whatever node an application asks about them, of whichever release, it hears
-// what it heard before the upgrade; their groups change meanwhile, as the identity provider has it.
+// signInFixture holds users who sign in on the old release and stay signed in during the upgrade. Every node, whichever
+// release it runs, must give applications the same claims as before the upgrade. The identity provider keeps changing
+// the users' groups during the test.
 type signInFixture struct {
 	region       *region.Region
 	organization region.Organization
 	idp          *oidctest.Provider
 	inbox        mailtest.Sink
 	mailServer   *smtp.Server
-	login        string // the sign-in page
+	login        string // URL of the sign-in page
 	application  application
 
 	groups   []*group
 	users    []*testUser
-	sequence int // of changes
-	verified int // answers that were compared
+	sequence int // increases with each SCIM request; selects the node
+	verified int // number of responses whose claims were verified
 }
 
-// application is one that was registered to hear of people.
+// application holds the credentials of the registered application that receives the users' claims.
 type application struct {
 	ID     string `json:"id"`
 	Secret string `json:"client_secret"`
 }
 
-// group is one of the identity provider's.
+// group is a group at the identity provider.
 type group struct {
 	id, name string
 	members  []*testUser
 }
 
-// testUser is somebody in one of the ways in which people come to an organization.
+// testUser is a user who joined the organization in one of the supported ways.
 type testUser struct {
 	email, id string
 	role      string
-	session   *http.Cookie // nil: not signed in yet
+	session   *http.Cookie // nil until the user has signed in
 }
 
 const (
@@ -65,7 +66,8 @@ const (
 	clientSecret = "upgrade"
 )
 
-// newSignInFixture starts an identity provider and a mail server. A region may be told of them before it starts.
+// newSignInFixture starts an identity provider and a mail server. Call it before starting the region, whose
+// configuration refers to the mail server.
 func newSignInFixture() (*signInFixture, error) {
 	f := new(signInFixture)
 	for _, name := range []string{"ada", "carl", "ivy", "root"} {
@@ -92,7 +94,7 @@ func (f *signInFixture) close() {
 	_ = f.mailServer.Close()
 }
 
-// configure gives the sign-in page a name, as passkeys want it, and the region a mail server.
+// configure sets the region's mail server and gives the sign-in page a host name, which passkeys require.
 func (f *signInFixture) configure(_ int, c *config.Config) {
 	regionConfig := &c.Regions[0]
 	regionConfig.LoginURL = strings.Replace(regionConfig.LoginURL, "127.0.0.1", "localhost", 1)
@@ -100,8 +102,8 @@ func (f *signInFixture) configure(_ int, c *config.Config) {
 	c.Mail = config.Mail{SMTP: f.mailServer.Addr, TLS: "none", From: "Upgrade <no-reply@region.example>"}
 }
 
-// setUp makes everybody: Ada is provisioned, Carl was until somebody took him from the identity provider, Ivy was invited. The root user
-// is there from the first sign-in on.
+// setUp creates the users and groups, and signs the users in. Ada is provisioned through SCIM, Carl is provisioned and
+// then converted to an invited user, and Ivy is invited. The root user is created at its first sign-in.
 func (f *signInFixture) setUp(ctx context.Context, r *region.Region, o region.Organization) error {
 	f.region, f.organization = r, o
 	ada, carl, ivy := f.users[0], f.users[1], f.users[2]
@@ -139,7 +141,7 @@ func (f *signInFixture) admin(ctx context.Context, method, path string, body, re
 	return f.region.Admin(ctx, f.region.Nodes[0], method, "/organizations/"+f.organization.ID+path, body, result)
 }
 
-// scim sends a request to the next node that is ready, and reads the id of what it is about.
+// scim sends a SCIM request to the next ready node. If id is not nil, it stores the ID of the returned resource in *id.
 func (f *signInFixture) scim(ctx context.Context, method, path string, body any, id *string) error {
 	for {
 		f.sequence++
@@ -157,7 +159,8 @@ func (f *signInFixture) scim(ctx context.Context, method, path string, body any,
 	}
 }
 
-// signInAll signs in who is not yet, and registers the application. Up to v0.1 there are no applications, and the root user has no way in.
+// signInAll registers the application if necessary and signs in every user who has no session yet. It skips what the
+// release does not support: v0.1 has no applications, and its root user cannot sign in.
 func (f *signInFixture) signInAll(ctx context.Context) error {
 	if f.application.ID == "" {
 		body := map[string]any{"name": "Ears", "redirect_uris": []string{callbackURL}}
@@ -195,7 +198,7 @@ func (f *signInFixture) signInAll(ctx context.Context) error {
 	return nil
 }
 
-// isNotFound reports whether a release does not know a path yet.
+// isNotFound reports whether err is a 404 response, which means that the release does not have the endpoint yet.
 func isNotFound(err error) bool { return err != nil && strings.Contains(err.Error(), "status 404") }
 
 var (
@@ -203,7 +206,7 @@ var (
 	passkeyOptionsPattern = regexp.MustCompile(`data-options="([^"]*)"`)
 )
 
-// signInAsRoot follows a mailed link, adds a passkey and signs in with it.
+// signInAsRoot opens the enrollment link from an email, registers a passkey, and signs in with it.
 func (f *signInFixture) signInAsRoot(ctx context.Context, browser *oidctest.Browser, email string) error {
 	if err := f.admin(ctx, http.MethodPost, "/setup-mails", map[string]any{"email": email}, nil); err != nil {
 		return err
@@ -217,7 +220,7 @@ func (f *signInFixture) signInAsRoot(ctx context.Context, browser *oidctest.Brow
 	return errors.Join(submitPasskey(ctx, browser, origin, link, key.Create), submitPasskey(ctx, browser, origin, f.login+"/local", key.Get))
 }
 
-// awaitEnrollmentLink waits for a letter with a set-up link.
+// awaitEnrollmentLink waits for an email to the given address and returns the enrollment link in it.
 func (f *signInFixture) awaitEnrollmentLink(ctx context.Context, to string) (string, error) {
 	for deadline := time.Now().Add(15 * time.Second); time.Now().Before(deadline) && ctx.Err() == nil; time.Sleep(20 * time.Millisecond) {
 		for _, email := range f.inbox.Messages() {
@@ -229,7 +232,8 @@ func (f *signInFixture) awaitEnrollmentLink(ctx context.Context, to string) (str
 	return "", errors.New("no letter came")
 }
 
-// submitPasskey lets a passkey answer what a page asks of it.
+// submitPasskey loads a page, passes its WebAuthn options to the authenticator, and submits the authenticator's
+// response.
 func submitPasskey(ctx context.Context, browser *oidctest.Browser, origin, page string, authenticator func([]byte) ([]byte, error)) error {
 	status, body, err := browserRequest(ctx, browser, http.MethodGet, page, origin, "")
 	if err != nil {
@@ -250,7 +254,8 @@ func submitPasskey(ctx context.Context, browser *oidctest.Browser, origin, page 
 	return err
 }
 
-// changeGroups is what happens at the identity provider between two looks: a group is renamed, and Ada comes into another one or leaves it.
+// changeGroups simulates changes at the identity provider between two checks. It renames one group, and adds Ada to
+// another group or removes her from it.
 func (f *signInFixture) changeGroups(ctx context.Context) error {
 	ada, renamed, changed := f.users[0], f.groups[0], f.groups[2]
 	renamed.name = fmt.Sprintf("Engineering %d", f.sequence)
@@ -269,7 +274,8 @@ func (f *signInFixture) changeGroups(ctx context.Context) error {
 	return errors.Join(patch(renamed, map[string]any{"op": "replace", "path": "displayName", "value": renamed.name}), patch(changed, operation))
 }
 
-// expectedClaims is what v0.2 and v0.3 say of somebody: each group is a team, and the root user alone is an owner.
+// expectedClaims returns the claims that v0.2 and v0.3 issue for a user. Each group is a team, and only the root user
+// is an owner.
 func (f *signInFixture) expectedClaims(u *testUser) claims {
 	c := claims{Role: u.role, Teams: []team{}}
 	for _, g := range f.groups {

@@ -9,27 +9,27 @@ import (
 	"domicile/test/region"
 )
 
-// faultKind is what a strike allows the struck node's own clients to meet.
+// faultKind describes the fault that was injected into a node. It determines which failures the node's clients may see.
 type faultKind int32
 
 const (
-	faultNone      faultKind = iota // not struck
-	faultPartition                  // may answer 503 at any time, but must answer: it is cut off, not gone
-	faultShutdown                   // stops in order: refuses connections; only those who stay with it against /readyz may lose one
-	faultCrash                      // is gone or frozen without a word
+	faultNone      faultKind = iota // the node is healthy
+	faultPartition                  // the node may return 503 at any time, but must respond
+	faultShutdown                   // the node may refuse connections, but only clients that ignore /readyz may lose a request
+	faultCrash                      // the node may exit or freeze without warning
 )
 
-// testNode is a node as its clients see it.
+// testNode wraps a node with the state that its clients need.
 type testNode struct {
 	index   int
 	node    *region.Node
-	address string // of the public listener, host:port
+	address string // host:port of the public listener
 
-	healthy     atomic.Bool  // what a balancer thinks
-	fault       atomic.Int32 // an excuse
-	lastFault   atomic.Int32 // the excuse before it became none
-	faultEnded  atomic.Int64 // when the last strike ended, Unix nanoseconds
-	restartedAt atomic.Int64 // when the process was last known to be another one, Unix nanoseconds
+	healthy     atomic.Bool  // result of the last readiness probe
+	fault       atomic.Int32 // current faultKind
+	lastFault   atomic.Int32 // faultKind of the last fault that ended
+	faultEnded  atomic.Int64 // when the last fault ended, in Unix nanoseconds
+	restartedAt atomic.Int64 // when the node was last restarted, in Unix nanoseconds
 }
 
 func newTestNode(index int, node *region.Node) *testNode {
@@ -38,7 +38,7 @@ func newTestNode(index int, node *region.Node) *testNode {
 	return tn
 }
 
-// beginFault begins an excuse; pardon ends it.
+// beginFault marks the node as faulted until endFault is called.
 func (tn *testNode) beginFault(kind faultKind) { tn.fault.Store(int32(kind)) }
 
 func (tn *testNode) endFault() {
@@ -48,7 +48,7 @@ func (tn *testNode) endFault() {
 	}
 }
 
-// faultSince is what the node's clients were allowed to meet in a request that began then and ends now.
+// faultSince returns the fault that affected the node between began and now, or faultNone.
 func (tn *testNode) faultSince(began time.Time) faultKind {
 	if kind := faultKind(tn.fault.Load()); kind != faultNone {
 		return kind
@@ -59,7 +59,7 @@ func (tn *testNode) faultSince(began time.Time) faultKind {
 	return faultNone
 }
 
-// start starts a node that has ended: a new process serves its address.
+// start starts a new process for a node that has exited.
 func (tn *testNode) start() error {
 	if err := tn.node.Start(); err != nil {
 		return err
@@ -68,13 +68,14 @@ func (tn *testNode) start() error {
 	return nil
 }
 
-// restartedSince tells that a connection from then leads to a process that is no more.
+// restartedSince reports whether the node has been restarted since t, which breaks any connection that was opened at t.
 func (tn *testNode) restartedSince(t time.Time) bool { return t.UnixNano() < tn.restartedAt.Load() }
 
-// probeInterval is how often a balancer asks; much less than the harness's drain delay.
+// probeInterval is how often the simulated load balancer checks readiness. It is much shorter than the drain delay of
+// the test nodes.
 const probeInterval = 60 * time.Millisecond
 
-// probe follows /readyz until ctx ends.
+// probe polls /readyz until ctx is done.
 func (tn *testNode) probe(ctx context.Context) {
 	for sleep(ctx, probeInterval) == nil {
 		probeCtx, cancel := context.WithTimeout(ctx, 250*time.Millisecond)
@@ -83,7 +84,7 @@ func (tn *testNode) probe(ctx context.Context) {
 	}
 }
 
-// sleep waits, or gives ctx's error.
+// sleep waits for the duration d. If ctx is done first, it returns ctx.Err().
 func sleep(ctx context.Context, d time.Duration) error {
 	timer := time.NewTimer(d)
 	defer timer.Stop()

@@ -10,7 +10,8 @@ import (
 	"time"
 )
 
-// reader looks at what the writers of an organization change. Every other reader stays with its node, whatever happens.
+// reader reads the data that an organization's writers change. Half of the readers are sticky, which means that they
+// stay on their node even if it fails.
 type reader struct {
 	cluster *testCluster
 	org     *orgModel
@@ -42,7 +43,7 @@ func (r *reader) run(ctx context.Context) {
 	}
 }
 
-// step is one read of the mix.
+// step performs one randomly chosen read.
 func (r *reader) step(ctx context.Context) {
 	switch roll := r.rng.IntN(100); {
 	case roll < 50:
@@ -91,7 +92,7 @@ func (r *reader) readGroup(ctx context.Context) {
 	}
 }
 
-// findUserByName looks a user up through the index of names.
+// findUserByName looks up a user with a userName filter, which uses the name index.
 func (r *reader) findUserByName(ctx context.Context, l *lifecycle) {
 	floor := l.floor()
 	path := "/Users?filter=" + url.QueryEscape(fmt.Sprintf("userName eq %q", l.userName))
@@ -107,7 +108,8 @@ func (r *reader) findUserByName(ctx context.Context, l *lifecycle) {
 	r.reportIfStale("existence by name of "+l.userName, len(users), l.observe(floor, l.matcher(len(users) == 1)))
 }
 
-// readUserByID reads a user by id; before the creation was acknowledged nobody knows it.
+// readUserByID reads a user by ID. It does nothing if the user's creation has not been acknowledged, because the ID is
+// not known until then.
 func (r *reader) readUserByID(ctx context.Context, l *lifecycle) {
 	id := l.userID()
 	if id == "" {
@@ -127,7 +129,7 @@ func (r *reader) reportIfStale(subject string, seen any, err error) {
 	}
 }
 
-// get reads once; ok tells that the answer is 200 or one of the other statuses that mean something.
+// get sends one GET request without retries. It also reports whether the status is 200 or one of otherStatuses.
 func (r *reader) get(ctx context.Context, kind, key, path string, otherStatuses ...int) (response, bool) {
 	node := r.home
 	if !r.sticky {
@@ -150,7 +152,7 @@ func (r *reader) get(ctx context.Context, kind, key, path string, otherStatuses 
 	return resp, expected
 }
 
-// user is what the clients look at.
+// user holds the SCIM attributes that the clients check.
 type user struct {
 	ID          string `json:"id"`
 	UserName    string `json:"userName"`

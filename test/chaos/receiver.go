@@ -23,39 +23,39 @@ import (
 	"domicile/internal/api"
 )
 
-// receiver is an application that a webhook tells of an organization. Now and then it answers errors, hangs, or crashes after it has taken an
-// event.
+// receiver is an application that receives an organization's webhooks. At random, it returns errors, hangs, or crashes
+// after accepting an event.
 type receiver struct {
 	cluster *testCluster
 	url     string
-	checker deliveryChecker // judged at each audit
+	checker deliveryChecker // updated by each audit
 
 	mu          sync.Mutex
 	rng         *rand.Rand
-	arrived     []delivery // since the last audit
+	arrived     []delivery // deliveries since the last audit
 	mode        receiverMode
-	modeEnd     time.Time // when the mood is over
-	stopFailing bool      // it is well from now on
+	modeEnd     time.Time // when the current mode ends
+	stopFailing bool      // if true, no more failures are simulated
 }
 
-// delivery is an event as it came to a receiver.
+// delivery is an event as it arrived at a receiver.
 type delivery struct {
 	id, body string
 	at       time.Time
 }
 
-// receiverMode is how a receiver behaves.
+// receiverMode is the failure that a receiver currently simulates, if any.
 type receiverMode int
 
 const (
 	modeHealthy  receiverMode = iota
-	modeFailing               // answers 500
-	modeHanging               // takes the event, and answers late
-	modeCrashing              // takes the event, and hangs up
+	modeFailing               // responds with status 500
+	modeHanging               // accepts the event and responds late
+	modeCrashing              // accepts the event and closes the connection
 	numModes
 )
 
-// newReceiver starts an application that nodes reach by a name, and over TLS, as they want it.
+// newReceiver starts a receiver with a DNS name and TLS, both of which the nodes require.
 func newReceiver(n *network, s settings, region string) (*receiver, error) {
 	host := region + ".example.com" // httptest has a certificate for it
 	address, err := n.addService(host)
@@ -68,7 +68,7 @@ func newReceiver(n *network, s settings, region string) (*receiver, error) {
 	if server.Listener, err = net.Listen("tcp", net.JoinHostPort(address, "443")); err != nil {
 		return nil, err
 	}
-	server.StartTLS() // it ends with the run
+	server.StartTLS() // runs until the process exits
 	caFile := filepath.Join(s.dir, "receivers.pem")
 	certificate := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})
 	if err := os.WriteFile(caFile, certificate, 0o600); err != nil {
@@ -77,7 +77,7 @@ func newReceiver(n *network, s settings, region string) (*receiver, error) {
 	return r, os.Setenv("SSL_CERT_FILE", caFile) // the nodes inherit it
 }
 
-// subscribe makes the webhook.
+// subscribe creates a webhook that sends the organization's events to the receiver.
 func (r *receiver) subscribe(ctx context.Context, tc *testCluster, organization string) error {
 	r.cluster = tc
 	var created api.CreatedWebhook
@@ -90,7 +90,7 @@ func (r *receiver) subscribe(ctx context.Context, tc *testCluster, organization 
 	return err
 }
 
-// ServeHTTP takes an event, or does not.
+// ServeHTTP handles a webhook request according to the receiver's current mode.
 func (r *receiver) ServeHTTP(w http.ResponseWriter, request *http.Request) {
 	body, err := io.ReadAll(request.Body)
 	if err != nil {
@@ -107,7 +107,8 @@ func (r *receiver) ServeHTTP(w http.ResponseWriter, request *http.Request) {
 	}
 }
 
-// receive notes an event unless the receiver does not take it, and returns its mood and how long that lasts.
+// receive records a delivery, unless the receiver is in modeFailing. It returns the current mode and how much longer
+// that mode lasts.
 func (r *receiver) receive(d delivery) (receiverMode, time.Duration) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -123,7 +124,8 @@ func (r *receiver) receive(d delivery) (receiverMode, time.Duration) {
 	return r.mode, r.modeEnd.Sub(d.at)
 }
 
-// audit compares what came with the feed. The mirror reads that to its end in between, so that it has all that came.
+// audit compares the deliveries since the last audit with the feed. It collects the deliveries before the mirror
+// catches up, so that the mirror has seen every delivered event.
 func (r *receiver) audit(ctx context.Context, m *mirror) {
 	r.mu.Lock()
 	arrived := r.arrived
@@ -137,7 +139,7 @@ func (r *receiver) audit(ctx context.Context, m *mirror) {
 	}
 }
 
-// finish waits until everything has come.
+// finish stops simulating failures and waits until all events have been delivered.
 func (r *receiver) finish(ctx context.Context, m *mirror) error {
 	r.mu.Lock()
 	r.stopFailing = true
@@ -155,27 +157,27 @@ func (r *receiver) finish(ctx context.Context, m *mirror) error {
 	}
 }
 
-// finishTimeout is how long a webhook may take for what is left, when nothing is struck any more.
+// finishTimeout is how long a consumer of the feed may take to catch up once no more faults are injected.
 const finishTimeout = time.Minute
 
-// deliveryChecker compares what comes to a webhook with the feed.
+// deliveryChecker compares webhook deliveries with the feed.
 type deliveryChecker struct {
 	organization string
 	start        directory.EventPosition
-	feed         map[string]expectedEvent // by id
-	pending      []string                 // ids of those that did not come in their turn yet
+	feed         map[string]expectedEvent // by event ID
+	pending      []string                 // IDs of the events that have not been delivered in order yet
 	repeats      int
 	lags         []time.Duration
 }
 
-// expectedEvent is an event that has to come.
+// expectedEvent is an event that the webhook must deliver.
 type expectedEvent struct {
 	hash   [sha256.Size]byte
 	at     time.Time
-	urgent bool // it may pass others, and comes again
+	urgent bool // may be delivered ahead of other events, and is then delivered again in order
 }
 
-// expect adds an event of the feed.
+// expect adds an event from the feed to the expected deliveries.
 func (c *deliveryChecker) expect(e *api.Event) {
 	if position, err := events.ParseCursor(e.ID); err != nil || e.Organization != c.organization || !c.start.Before(position) {
 		return
@@ -186,11 +188,12 @@ func (c *deliveryChecker) expect(e *api.Event) {
 	c.pending = append(c.pending, e.ID)
 }
 
-// minRetainedEvents is how many events an organization's feed keeps at least.
+// minRetainedEvents is the minimum number of events that an organization's feed retains.
 const minRetainedEvents = 5000
 
-// skipToSnapshot drops the events up to the position of a snapshot.needed. That event is justified only if the feed was full when it was
-// sent. It may skip few events, because a webhook that has fallen behind continues at the oldest event, which expires next.
+// skipToSnapshot drops the pending events up to the position of a snapshot.needed event. That event is valid only if
+// the feed was full when it was sent. It may skip just a few events, because a webhook that has fallen behind resumes
+// at the oldest event, which is the next to expire.
 func (c *deliveryChecker) skipToSnapshot(got delivery) error {
 	lost, err := events.ParseCursor(got.id)
 	if err != nil {
@@ -210,12 +213,12 @@ func (c *deliveryChecker) skipToSnapshot(got delivery) error {
 	return nil
 }
 
-// check says what is wrong with an event that came.
+// check records a delivery and returns an error if it is unexpected or out of order.
 func (c *deliveryChecker) check(got delivery) error {
 	if strings.Contains(got.body, `"type":"snapshot.needed"`) {
 		return c.skipToSnapshot(got)
 	}
-	if _, id, early := strings.Cut(got.id, "~"); early { // under an id of its own; it comes again in its turn
+	if _, id, early := strings.Cut(got.id, "~"); early { // an early delivery has its own ID; the event is delivered again in order
 		want, known := c.feed[id]
 		if !known || !want.urgent || want.hash != sha256.Sum256([]byte(strings.Replace(got.body, got.id, id, 1))) {
 			return fmt.Errorf("%s passed others: %s", got.id, got.body)

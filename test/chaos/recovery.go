@@ -14,10 +14,11 @@ import (
 	"domicile/test/region"
 )
 
-// testOrgSize is how many people the organization has that comes back.
+// testOrgSize is the number of users in an organization that is restored or moved.
 const testOrgSize = 1000
 
-// recoverOrganization deletes an organization and brings it back from a backup. The leader is killed meanwhile, and nobody else may notice.
+// recoverOrganization deletes an organization and restores it from a backup. It kills the leader during the restore.
+// Other organizations must not be affected.
 func recoverOrganization(ctx context.Context, t *trial) error {
 	r := t.cluster.region
 	leader, err := t.cluster.leader(ctx)
@@ -47,7 +48,7 @@ func recoverOrganization(ctx context.Context, t *trial) error {
 	return errors.Join(err, checkUserCount(ctx, o, follower, testOrgSize))
 }
 
-// awaitParts waits until an organization is on its way back.
+// awaitParts waits until the restore has staged part of the organization or has finished.
 func awaitParts(ctx context.Context, client region.API, o region.Organization, done chan error) (err error) {
 	var staged api.ArchiveParts
 	for err == nil && len(staged.Parts) == 0 && len(done) == 0 {
@@ -56,7 +57,7 @@ func awaitParts(ctx context.Context, client region.API, o region.Organization, d
 	return err
 }
 
-// createPopulatedOrg makes an organization of many people.
+// createPopulatedOrg creates an organization with testOrgSize users.
 func createPopulatedOrg(ctx context.Context, r *region.Region, node *region.Node, slug string) (region.Organization, error) {
 	o, err := r.NewOrganization(ctx, node, slug, "")
 	if err != nil {
@@ -71,7 +72,7 @@ func createPopulatedOrg(ctx context.Context, r *region.Region, node *region.Node
 	return o, o.ProvisioningAPI(node).Do(ctx, http.MethodPost, "/Bulk", map[string]any{"schemas": []string{"urn:ietf:params:scim:api:messages:2.0:BulkRequest"}, "Operations": operations}, nil)
 }
 
-// saveBackup puts a backup where the region's schedule puts its own.
+// saveBackup downloads a backup and writes it to the directory that holds the region's scheduled backups.
 func (tc *testCluster) saveBackup(ctx context.Context, node *region.Node) (name string, err error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, node.URL+"/api/v1/backup", nil)
 	if err != nil {
@@ -91,7 +92,7 @@ func (tc *testCluster) saveBackup(ctx context.Context, node *region.Node) (name 
 	return name, os.WriteFile(filepath.Join(tc.backupDir, name), content, 0o600)
 }
 
-// restoreOrg asks until all is there, whatever becomes of single requests.
+// restoreOrg repeats the recovery request until the organization is fully restored. It retries after any error.
 func restoreOrg(ctx context.Context, r *region.Region, node *region.Node, slug, backup string) error {
 	for {
 		var result api.Recovered
@@ -105,7 +106,8 @@ func restoreOrg(ctx context.Context, r *region.Region, node *region.Node, slug, 
 	}
 }
 
-// checkUserCount asks as the identity provider does, with the token from before: everybody is there once.
+// checkUserCount checks the number of users in an organization. It lists them as the identity provider would, with the
+// original SCIM token.
 func checkUserCount(ctx context.Context, o region.Organization, node *region.Node, want int) error {
 	var list struct {
 		Total int `json:"totalResults"`

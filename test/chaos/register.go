@@ -5,17 +5,17 @@ import (
 	"sync"
 )
 
-// register is one thing that one writer changes version by version: a counter, a membership, an existence. The writer
-// attempts versions in order and one at a time, and repeats each until it is acknowledged; readers observe it on any node.
-// With one writer the rules below are what linearizability asks for.
+// register models a versioned value that has a single writer, such as a counter, a membership, or the existence of a
+// user. The writer attempts the versions in order, one at a time, and retries each until it is acknowledged. Readers
+// observe the value on any node. With a single writer, the rules below amount to linearizability.
 type register struct {
 	mu        sync.Mutex
 	attempted int64 // newest version that may have been applied
 	acked     int64 // newest version that was acknowledged
-	seen      int64 // newest version that some finished read must have shown
+	seen      int64 // newest version that a completed read is known to have returned
 }
 
-// attempt begins the next version.
+// attempt starts a write and returns its version.
 func (r *register) attempt() int64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -23,27 +23,28 @@ func (r *register) attempt() int64 {
 	return r.attempted
 }
 
-// ack says that a version was acknowledged.
+// ack records that a version was acknowledged.
 func (r *register) ack(version int64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.acked = max(r.acked, version)
 }
 
-// floor is the oldest version that a read which begins now may show.
+// floor returns the oldest version that a read may return if it starts now.
 func (r *register) floor() int64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return max(r.acked, r.seen)
 }
 
-// observe judges a read that began at floor and ends now; shows reports whether what it saw is what a version looks like.
+// observe validates a read that has just finished. The floor argument is the result of calling floor when the read
+// started, and matches reports whether the value that was read is the value of a given version.
 func (r *register) observe(floor int64, matches func(version int64) bool) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for version := floor; version <= r.attempted; version++ {
 		if matches(version) {
-			r.seen = max(r.seen, version) // of several that look alike, the oldest: never a floor that is too high
+			r.seen = max(r.seen, version) // if several versions match, use the oldest so that the floor is never too high
 			return nil
 		}
 	}

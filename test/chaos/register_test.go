@@ -54,7 +54,7 @@ func TestRegister_handlesVersionsWithEqualValues(t *testing.T) {
 	if m.observe(m.floor(), m.matcher(false)) == nil {
 		t.Error("no member after three toggles was not noticed")
 	}
-	m.attempt() // in doubt: both are right, and seeing the newer one binds
+	m.attempt() // not acknowledged, so both values are valid until a read returns the newer one
 	floor := m.floor()
 	if err := m.observe(floor, m.matcher(true)); err != nil {
 		t.Error(err)

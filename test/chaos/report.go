@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// printProgress tells of a kind of strike when it is over, with examples of what broke.
+// printProgress prints the result of a nemesis that has just finished, with examples of any violations.
 func printProgress(r *row) {
 	fmt.Printf("%-20s %2d trials, median %s, worst %s, whole %s: %s\n", r.name, r.trials,
 		formatMillis(r.median()), formatMillis(r.worst()), formatMillis(r.overallGap), verdict(r))
@@ -42,7 +42,7 @@ func printReport(out io.Writer, rows []row, elapsed time.Duration) (failed int) 
 			fmt.Fprintf(out, "FAIL %s: %s\n", rows[i].name, reason)
 		}
 		if i == len(rows)-1 {
-			for _, example := range rows[i].stats.examples { // the others were told as they came
+			for _, example := range rows[i].stats.examples { // printProgress has printed the examples for the nemeses
 				fmt.Fprintln(out, "   ", example)
 			}
 		}
@@ -50,7 +50,7 @@ func printReport(out io.Writer, rows []row, elapsed time.Duration) (failed int) 
 	return failed
 }
 
-// verdict judges a row: promises first, then times beside their goals.
+// verdict summarizes a row. Failures take precedence over missed time goals.
 func verdict(r *row) string {
 	switch {
 	case len(r.failures()) > 0:

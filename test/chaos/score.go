@@ -8,49 +8,49 @@ import (
 	"time"
 )
 
-// op is one finished request.
+// op describes a completed request.
 type op struct {
 	client   string
-	sticky   bool // the client stays with its node; it does not follow /readyz
+	sticky   bool // the client stays on its node and ignores /readyz
 	kind     string
 	key      string
-	version  int64 // of a write; 0 for a read
+	version  int64 // version written, or 0 for a read
 	target   *testNode
 	began    time.Time
 	ended    time.Time
 	response response
-	expected bool // an answer that the client can accept
+	expected bool // the client expected this status
 }
 
 // ack is an acknowledged write.
 type ack struct {
 	at      time.Time
-	faulted bool // by a node that was struck then
+	faulted bool // the acknowledging node was faulted at the time
 }
 
-// stats is what happened during one kind of strike.
+// stats summarizes the requests and violations during one nemesis.
 type stats struct {
 	acks        []ack
 	reads       int
-	healthy503s int // 503 from nodes that were not struck
-	faulted503s int // 503 from struck nodes
-	lost        int // connections lost by clients of struck nodes
+	healthy503s int // 503 responses from healthy nodes
+	faulted503s int // 503 responses from faulted nodes
+	lost        int // requests to faulted nodes that got no response
 	slowest     time.Duration
 	violations  int
-	examples    []string // of faults, the first few
+	examples    []string // messages of the first few violations
 }
 
-// maxExamples is how many faults are told in words.
+// maxExamples is the maximum number of violation messages in a stats value.
 const maxExamples = 8
 
-// minLeaderWait is how long the product waits for a leader before it refuses, less what a clock may be off.
+// minLeaderWait is how long a node waits for a leader before it returns 503, minus a margin for clock error.
 const minLeaderWait = 4500 * time.Millisecond
 
-// recorder judges every request of a region's clients as it ends, and keeps the history.
+// recorder validates each completed request of a region's clients and writes it to the history file.
 type recorder struct {
 	mu      sync.Mutex
 	current *stats
-	lastAck time.Time // when a node that was not struck last acknowledged a write
+	lastAck time.Time // when a healthy node last acknowledged a write
 	began   time.Time
 	file    *os.File
 	history *bufio.Writer
@@ -73,7 +73,7 @@ func (r *recorder) close() error {
 	return r.file.Close()
 }
 
-// takeStats returns the tally so far and begins a new one.
+// takeStats returns the current statistics and resets them.
 func (r *recorder) takeStats() *stats {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -82,7 +82,7 @@ func (r *recorder) takeStats() *stats {
 	return old
 }
 
-// violationf notes a broken promise.
+// violationf records that a guarantee was violated.
 func (r *recorder) violationf(format string, args ...any) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -99,7 +99,8 @@ func (r *recorder) addViolationLocked(format string, args ...any) {
 	}
 }
 
-// record takes a request and judges how it ended. What a read showed is judged by its register.
+// record adds a request to the history and validates its outcome. The value that a read returned is validated
+// separately by its register.
 func (r *recorder) record(o op) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -127,8 +128,9 @@ func (r *recorder) record(o op) {
 	}
 }
 
-// checkOutcome says what is wrong with how a request ended, "" when nothing is. A node that was not struck may refuse once the
-// request itself, or the whole region since its last acknowledgement, has waited for long enough.
+// checkOutcome describes what is wrong with the outcome of a request, or returns "" if it is acceptable. A healthy node
+// may return 503 only if the request has taken at least minLeaderWait, or if the region has acknowledged no write for
+// that long.
 func checkOutcome(o *op, fault faultKind, lastAck time.Time) string {
 	waited := o.ended.Sub(o.began)
 	if !lastAck.IsZero() {
@@ -159,17 +161,18 @@ func checkOutcome(o *op, fault faultKind, lastAck time.Time) string {
 	return ""
 }
 
-// writeHistory adds a line to the history: end and duration in seconds, client, node, kind, key, version, outcome, status.
+// writeHistory adds a line to the history file. The columns are the end time and duration in seconds, client, node,
+// kind, key, version, outcome, status and fault.
 func (r *recorder) writeHistory(o *op, fault faultKind) {
 	fmt.Fprintf(r.history, "%.6f %.6f %s %s %s %s %d %s %d %d\n", o.ended.Sub(r.began).Seconds(), o.ended.Sub(o.began).Seconds(),
 		o.client, o.target.node.Name, o.kind, o.key, o.version, o.response.outcome, o.response.status, fault)
 }
 
-// span is from one moment to another.
+// span is a time interval.
 type span struct{ from, to time.Time }
 
-// longestGap is the longest time between two acknowledgements that touches a span. Acknowledgements of struck nodes count only
-// when everyone says so.
+// longestGap returns the longest interval without an acknowledgment that overlaps the span. Acknowledgments from
+// faulted nodes count only if includeFaulted is true.
 func longestGap(acks []ack, during span, includeFaulted bool) time.Duration {
 	last, longest := time.Time{}, time.Duration(0)
 	for _, a := range acks {

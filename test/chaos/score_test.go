@@ -17,12 +17,12 @@ func TestCheckOutcome_dependsOnFault(t *testing.T) {
 	const quick, long = 10 * time.Millisecond, 5 * time.Second
 	for name, tc := range map[string]struct {
 		response   response
-		unexpected bool // the client cannot accept the answer
+		unexpected bool // the client did not expect this status
 		fault      faultKind
 		sticky     bool
 		took       time.Duration
-		quiet      time.Duration // since the region's last acknowledgement
-		want       string        // part of the verdict; empty: none
+		quiet      time.Duration // time since the region last acknowledged a write
+		want       string        // substring of the result; empty if the outcome is acceptable
 	}{
 		"good":                                       {response: ok, took: quick},
 		"unexpected status":                          {response: ok, unexpected: true, took: quick, want: "unexpected status"},

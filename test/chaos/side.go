@@ -17,29 +17,29 @@ import (
 	"domicile/test/region"
 )
 
-// testCluster is one region with its clients.
+// testCluster is one cluster of a region together with its clients.
 type testCluster struct {
 	region   *region.Region
 	dns      *dnstest.Server
 	nodes    []*testNode
 	orgs     []*orgModel
 	recorder *recorder
-	mirror   *mirror         // nil: nobody follows the feed
-	hook     *receiver       // nil likewise
-	tables   *postgresMirror // nil: nobody keeps any
+	mirror   *mirror         // nil if the feed is not being read
+	hook     *receiver       // nil if there is no webhook
+	tables   *postgresMirror // nil if there is no PostgreSQL mirror
 
-	backupDir string // directory
+	backupDir string
 
-	gate    sync.RWMutex // held for reading during each step of a client; audit takes it whole
+	gate    sync.RWMutex // read-locked during each client step; audit write-locks it to pause the clients
 	running sync.WaitGroup
 }
 
-// orgsPerCluster spreads the load of a region.
+// orgsPerCluster is the number of organizations that a cluster's load is spread across.
 const orgsPerCluster = 2
 
-// startCluster starts a cluster of a region, each node in a namespace of its own.
+// startCluster starts a cluster of a region, with each node in its own network namespace.
 func startCluster(ctx context.Context, n *network, s settings, id, name string) (*testCluster, error) {
-	backupDir, err := os.MkdirTemp("/dev/shm", "domicile-backups-") // a node refuses its own disk
+	backupDir, err := os.MkdirTemp("/dev/shm", "domicile-backups-") // nodes reject a backup location on their own disk
 	if err != nil {
 		return nil, err
 	}
@@ -73,7 +73,7 @@ func startCluster(ctx context.Context, n *network, s settings, id, name string) 
 	if err != nil {
 		return nil, err
 	}
-	err = r.AwaitLevel(ctx, command.MaxLevel) // the feed begins with it
+	err = r.AwaitLevel(ctx, command.MaxLevel) // the feed is not available until the level has been raised
 	tc, clusterErr := newTestCluster(r, s.dir)
 	if err = errors.Join(err, clusterErr); err != nil {
 		return nil, errors.Join(err, r.Close())
@@ -82,7 +82,7 @@ func startCluster(ctx context.Context, n *network, s settings, id, name string) 
 	return tc, nil
 }
 
-// newTestCluster is a region as its clients see it, who write their history into a directory.
+// newTestCluster wraps a running region. The history of the clients' requests is written to a file in dir.
 func newTestCluster(r *region.Region, dir string) (*testCluster, error) {
 	tc := &testCluster{region: r}
 	for i, node := range r.Nodes {
@@ -95,7 +95,7 @@ func newTestCluster(r *region.Region, dir string) (*testCluster, error) {
 
 func hostName(region string, node int) string { return fmt.Sprintf("%s-%d", region, node+1) }
 
-// setUp makes the organizations and follows the nodes' readiness until ctx ends.
+// setUp creates the organizations and starts readiness probes that run until ctx is done.
 func (tc *testCluster) setUp(ctx context.Context) error {
 	for n := range orgsPerCluster {
 		slug := fmt.Sprintf("chaos-%s-%d", tc.region.ID, n)
@@ -111,7 +111,7 @@ func (tc *testCluster) setUp(ctx context.Context) error {
 	return nil
 }
 
-// startClients makes what the writers own, and lets the clients loose until ctx ends.
+// startClients creates the writers' resources and starts writers and readers that run until ctx is done.
 func (tc *testCluster) startClients(ctx context.Context, writers, readers int, think time.Duration, seed uint64) error {
 	var all []*writer
 	for i := range writers {
@@ -130,7 +130,7 @@ func (tc *testCluster) startClients(ctx context.Context, writers, readers int, t
 	return nil
 }
 
-// startConsumers lets applications follow what changes until ctx ends.
+// startConsumers creates the webhook and starts a mirror that reads the feed until ctx is done.
 func (tc *testCluster) startConsumers(ctx context.Context, seed uint64) error {
 	if err := tc.hook.subscribe(ctx, tc, tc.orgs[0].id); err != nil {
 		return err
@@ -140,7 +140,8 @@ func (tc *testCluster) startConsumers(ctx context.Context, seed uint64) error {
 	return nil
 }
 
-// route is where a balancer sends a client whose turn begins at home, the nth time that it tries.
+// route returns the index of the node that a load balancer would choose for the given attempt. It cycles through the
+// healthy nodes starting at home, or through all nodes if none is healthy.
 func (tc *testCluster) route(home, attempt int) int {
 	var healthy, all []int
 	for i := range tc.nodes {
@@ -156,10 +157,10 @@ func (tc *testCluster) route(home, attempt int) int {
 	return healthy[attempt%len(healthy)]
 }
 
-// settleTimeout bounds how long a region may take to be whole again after a strike.
+// settleTimeout is how long a region may take to recover from a fault.
 const settleTimeout = 40 * time.Second
 
-// awaitHealthy waits until every node is ready, names the same leader, and has caught up with it.
+// awaitHealthy waits until all nodes are ready, agree on the leader, and have caught up with it.
 func (tc *testCluster) awaitHealthy(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, settleTimeout)
 	defer cancel()
@@ -174,7 +175,7 @@ func (tc *testCluster) awaitHealthy(ctx context.Context) error {
 	}
 }
 
-// maxLag is by how many commands a settled follower may be behind while the load goes on.
+// maxLag is the number of commands that a healthy follower may lag behind under load.
 const maxLag = 500
 
 func (tc *testCluster) unhealthyReason(ctx context.Context) string {
@@ -199,7 +200,7 @@ func (tc *testCluster) unhealthyReason(ctx context.Context) string {
 			return fmt.Sprintf("%s is %d commands behind", state.Node, newest-state.Seq)
 		}
 		for _, member := range state.Members {
-			if !member.Voter { // a node with a new disk is ready before it votes, and the next strike would hit a majority
+			if !member.Voter { // a node with a new disk is ready before it votes, so another fault now would break the quorum
 				return member.Node + " has no vote yet"
 			}
 		}
@@ -207,7 +208,7 @@ func (tc *testCluster) unhealthyReason(ctx context.Context) string {
 	return ""
 }
 
-// leader returns the place that leads.
+// leader returns the node that is currently the leader.
 func (tc *testCluster) leader(ctx context.Context) (*testNode, error) {
 	node, err := tc.region.Leader(ctx)
 	if err != nil {
@@ -221,7 +222,7 @@ func (tc *testCluster) leader(ctx context.Context) (*testNode, error) {
 	return nil, fmt.Errorf("%s is nobody's node", node.Name)
 }
 
-// nodesExcept are all places but one.
+// nodesExcept returns all nodes other than the given one.
 func (tc *testCluster) nodesExcept(exclude *testNode) []*testNode {
 	var all []*testNode
 	for _, tn := range tc.nodes {
@@ -232,7 +233,7 @@ func (tc *testCluster) nodesExcept(exclude *testNode) []*testNode {
 	return all
 }
 
-// close ends everything.
+// close waits for the clients to exit, stops the cluster, and deletes its backups.
 func (tc *testCluster) close() error {
 	tc.running.Wait()
 	err := errors.Join(tc.tables.close(), tc.region.Close())
@@ -242,7 +243,7 @@ func (tc *testCluster) close() error {
 	return errors.Join(err, os.RemoveAll(tc.backupDir))
 }
 
-// newRand gives a client its own source, the same for the same seed.
+// newRand returns a separate random number generator for a client. The same arguments always produce the same sequence.
 func newRand(seed uint64, role string, i int) *rand.Rand {
 	name := uint64(i)
 	for _, c := range role {

@@ -22,7 +22,8 @@ import (
 	"domicile/test/postgres"
 )
 
-// postgresMirror are what domicile mirror keeps of a region in a PostgreSQL. It asks through a balancer, and nobody restarts it but a strike.
+// postgresMirror runs domicile mirror, which copies a region's data into PostgreSQL tables. The process connects
+// through a load balancer. It is restarted only as part of a fault.
 type postgresMirror struct {
 	cluster  *testCluster
 	database *postgres.Server
@@ -32,7 +33,7 @@ type postgresMirror struct {
 	process  *exec.Cmd
 }
 
-// startPostgresMirror starts the database and the mirror.
+// startPostgresMirror starts the database and the domicile mirror process.
 func (tc *testCluster) startPostgresMirror(ctx context.Context, run settings) error {
 	var key api.CreatedKey
 	body := map[string]any{"name": "Mirror", "rights": []string{"events:read"}}
@@ -69,7 +70,7 @@ func (m *postgresMirror) start() error {
 	return m.process.Start()
 }
 
-// kill ends the mirror. It is an error if that had ended by itself.
+// kill kills the mirror process. It returns an error if the process had already exited.
 func (m *postgresMirror) kill() error {
 	if m.process == nil || m.process.Process == nil {
 		return nil
@@ -92,8 +93,8 @@ func (m *postgresMirror) close() error {
 	return errors.Join(err, m.database.Close())
 }
 
-// killDatabase kills the database under the mirror, and the leader while it is away. Later the mirror is killed too, and then the database again,
-// so that the mirror which is audited has had to find it by itself.
+// killDatabase kills the mirror's database and, while the database is down, the leader. It then kills the mirror, and
+// finally kills the database again, so that the mirror process that is audited has had to reconnect by itself.
 func killDatabase(ctx context.Context, t *trial) error {
 	m := t.cluster.tables
 	pause := func() error { return sleep(ctx, time.Duration(500+t.rng.IntN(1000))*time.Millisecond) }
@@ -103,8 +104,8 @@ func killDatabase(ctx context.Context, t *trial) error {
 	return errors.Join(m.kill(), m.start(), pause(), m.database.Kill(), m.database.Start(ctx))
 }
 
-// audit waits until the tables have all events, compares them with the copy that the audit compares with every node, and returns the number
-// of rows. Nobody may write meanwhile.
+// audit waits until the tables reflect all events, compares them with the in-memory mirror, and returns the number of
+// rows. The in-memory mirror is itself compared with every node. The writers must be paused.
 func (m *postgresMirror) audit(ctx context.Context) (rows int) {
 	found, err := m.read(ctx)
 	if err != nil {
@@ -130,7 +131,7 @@ func (m *postgresMirror) audit(ctx context.Context) (rows int) {
 	return rows
 }
 
-// factsQuery gives the rows of all tables as factOf gives events.
+// factsQuery selects the rows of all tables in the key-value form that factOf uses for events.
 const factsQuery = `SELECT id, 'organization', name FROM domicile.organizations
 	UNION ALL SELECT organization_id, 'user ' || id, format('%s %s %s', coalesce(display_name, user_name), user_name, external_id) FROM domicile.people
 	UNION ALL SELECT organization_id, 'team ' || id, name FROM domicile.teams

@@ -35,7 +35,7 @@ func readReleases() ([]release, error) {
 	return list, nil
 }
 
-// upgradeAll takes a region from each release to the present binary.
+// upgradeAll tests the upgrade from each release to the current binary.
 func upgradeAll(ctx context.Context, s settings) error {
 	list, err := readReleases()
 	if err != nil {
@@ -52,7 +52,7 @@ func upgradeAll(ctx context.Context, s settings) error {
 	return nil
 }
 
-// buildRelease makes the binary of a released commit.
+// buildRelease builds a release from its commit and returns the path of the binary.
 func buildRelease(ctx context.Context, from release, dir string) (string, error) {
 	source, binary := filepath.Join(dir, "source"), filepath.Join(dir, "domicile-"+from.version)
 	if err := os.MkdirAll(source, 0o700); err != nil {
@@ -66,30 +66,30 @@ func buildRelease(ctx context.Context, from release, dir string) (string, error)
 	return binary, nil
 }
 
-// step is one thing that a run shows, in order.
+// step is one step of the upgrade test.
 type step struct {
 	name      string
 	do        func(context.Context) error
 	condition stepCondition
 }
 
-// stepCondition says of which releases a step is shown.
+// stepCondition selects the old releases for which a step runs.
 type stepCondition int
 
 const (
 	always       stepCondition = iota
-	ifLowerLevel               // of a lower level than the present one
-	ifSameLevel                // of the present level
+	ifLowerLevel               // the old release has a lower level than the current one
+	ifSameLevel                // the old release has the current level
 )
 
-// The clients of a region that is upgraded, and how long each writer rests.
+// The number of clients during an upgrade, and how long each writer pauses between writes.
 const (
 	upgradeWriters, upgradeReaders = 4, 4
 	upgradeThink                   = 5 * time.Millisecond
 )
 
-// upgrade takes one region from a release to the present binary while clients write and read. They judge what a node says, not how long it
-// took: that is for each release's own strikes.
+// upgrade upgrades a region from a release to the current binary while clients write and read. The clients check that
+// responses are correct but ignore their latency, which each release's own chaos test covers.
 func upgrade(ctx context.Context, s settings, from release, dir string) error {
 	fmt.Printf("%s → present\n", from.version)
 	old, err := buildRelease(ctx, from, dir)
@@ -157,12 +157,12 @@ func upgrade(ctx context.Context, s settings, from release, dir string) error {
 	return nil
 }
 
-// withCPUs gives each node another number of CPUs, which must not change its digest.
+// withCPUs returns a command prefix that gives each node a different GOMAXPROCS, which must not affect its digest.
 func withCPUs(node int) []string {
 	return []string{"env", fmt.Sprint("GOMAXPROCS=", []int{1, 2, 8}[node])}
 }
 
-// upgradeSteps are what an upgrade shows, in order. The leader comes last.
+// upgradeSteps returns the steps of the upgrade test in order. The leader is upgraded last.
 func upgradeSteps(clients *testCluster, users *signInFixture, leader *testNode, old, current string, level uint64) []step {
 	r, followers := clients.region, clients.nodesExcept(leader)
 	restartWith := func(tn *testNode, binary string) func(context.Context) error {
@@ -175,7 +175,7 @@ func upgradeSteps(clients *testCluster, users *signInFixture, leader *testNode, 
 		}
 	}
 	audit := func(ctx context.Context) error { clients.audit(ctx); return ctx.Err() }
-	earlyStatus := http.StatusNoContent // of what came with level 6; level 7 brought nothing that can be asked for
+	earlyStatus := http.StatusNoContent // expected status of a level 6 feature; level 7 added nothing that can be requested
 	if level < command.SixthLevel {
 		earlyStatus = http.StatusServiceUnavailable
 	}
@@ -211,7 +211,8 @@ func upgradeSteps(clients *testCluster, users *signInFixture, leader *testNode, 
 	}
 }
 
-// endQuiet says that the region is the real one, the first thing of level 6, and wants an answer of this status.
+// endQuiet sends the request that ends quiet mode, which is the first feature of level 6, and checks the response
+// status.
 func endQuiet(ctx context.Context, r *region.Region, node *region.Node, want int) error {
 	status, raw, err := region.Call(ctx, r.Client, http.MethodPost, node.URL+"/api/v1/quiet/end", r.Operator, "application/json", map[string]any{})
 	if err != nil {
@@ -223,7 +224,7 @@ func endQuiet(ctx context.Context, r *region.Region, node *region.Node, want int
 	return nil
 }
 
-// checkRejectsData wants a binary that will not run on a node's data, and says why.
+// checkRejectsData checks that the old binary does not start on the node's data and that it logs the reason.
 func checkRejectsData(ctx context.Context, node *region.Node, old string) error {
 	if err := node.Stop(); err != nil {
 		return err

@@ -11,7 +11,8 @@ import (
 	"time"
 )
 
-// writer changes what it owns. It follows the balancer and repeats every write until it is acknowledged.
+// writer is a client that changes only its own resources. It sends requests through the load balancer and retries every
+// write until it is acknowledged.
 type writer struct {
 	cluster      *testCluster
 	org          *orgModel
@@ -20,24 +21,25 @@ type writer struct {
 	think        time.Duration
 	rng          *rand.Rand
 	client       *client
-	countersOnly bool // and does nothing else
+	countersOnly bool // the writer only increments counters
 
 	counters    []*counter
 	memberships []*membership
-	lifecycles  []*lifecycle // that are there
+	lifecycles  []*lifecycle // users that currently exist
 }
 
-// What a writer owns, and how many of those it creates it keeps at a time.
+// The number of counters and memberships that each writer owns, and the number of users it creates before it starts to
+// delete them.
 const (
 	countersPerWriter    = 4
 	membershipsPerWriter = 4
 	usersPerWriter       = 20
 )
 
-// writeTimeout is how long a write is repeated before that is a fault of the product.
+// writeTimeout is how long a write is retried before its failure counts as a violation.
 const writeTimeout = time.Minute
 
-// newWriter makes the writer and what it owns, while nothing is struck yet.
+// newWriter creates a writer and its resources. It must be called before any fault is injected.
 func newWriter(tc *testCluster, i int, think time.Duration, seed uint64) (*writer, error) {
 	org := tc.orgs[i%len(tc.orgs)]
 	w := &writer{
@@ -69,7 +71,7 @@ func newWriter(tc *testCluster, i int, think time.Duration, seed uint64) (*write
 	return w, nil
 }
 
-// groupName is what the group of all writers is called.
+// groupName is the display name of the group that all writers share.
 const groupName = "everybody"
 
 const (
@@ -78,7 +80,7 @@ const (
 	schemaPatch = "urn:ietf:params:scim:api:messages:2.0:PatchOp"
 )
 
-// createResource creates a resource before the run and returns its id.
+// createResource creates a resource during setup, without retries, and returns its ID.
 func (w *writer) createResource(path string, resource map[string]any) (string, error) {
 	resp := w.client.do(w.home, http.MethodPost, w.path(path), encode(resource))
 	if resp.status != http.StatusCreated {
@@ -92,7 +94,7 @@ func (w *writer) path(path string) string { return "/scim/v2/" + w.org.id + path
 func encode(v any) []byte {
 	raw, err := json.Marshal(v)
 	if err != nil {
-		panic(err) // of maps and strings that are written here
+		panic(err) // cannot happen, because callers pass only maps and strings
 	}
 	return raw
 }
@@ -122,8 +124,11 @@ func (w *writer) run(ctx context.Context) {
 	}
 }
 
-// step is one write of the mix: half counters, a quarter memberships, a quarter lives. Every second writer only counts, because an
-// answer that takes an access away waits for a node that fell silent, and the gap is about the region.
+// step performs one random write. Half of the writes increment a counter, a quarter toggle a membership, and a quarter
+// create or delete a user.
+//
+// Every second writer only increments counters. A write that revokes access waits for unresponsive nodes, and that
+// delay must not count as a gap in the region's availability.
 func (w *writer) step(ctx context.Context) {
 	switch roll := w.rng.IntN(100); {
 	case roll < 50 || w.countersOnly:
@@ -162,7 +167,7 @@ func encodePatch(operation map[string]any) []byte {
 	return encode(map[string]any{"schemas": []string{schemaPatch}, "Operations": []any{operation}})
 }
 
-// createUser begins a life. A conflict means that it was there, but only if an earlier try may have made it.
+// createUser creates a new user. A conflict counts as success only if an earlier attempt may have created the user.
 func (w *writer) createUser(ctx context.Context) {
 	l := w.org.newLifecycle(w.name)
 	resp, ok := w.sendWithRetry(ctx, write{
@@ -190,7 +195,7 @@ func (w *writer) createUser(ctx context.Context) {
 	w.lifecycles = append(w.lifecycles, l)
 }
 
-// findUserID returns the id of a user whose creation was answered with a conflict.
+// findUserID returns the ID of a user whose create request returned a conflict.
 func (w *writer) findUserID(ctx context.Context, userName string) (string, error) {
 	resp, ok := w.sendWithRetry(ctx, write{
 		kind: "find", key: userName, method: http.MethodGet,
@@ -209,7 +214,8 @@ func (w *writer) findUserID(ctx context.Context, userName string) (string, error
 	return users[0].ID, nil
 }
 
-// deleteUser deletes one of the lives. Not found means that it is gone, but only if an earlier try may have deleted it.
+// deleteUser deletes one of the writer's users. A 404 counts as success only if an earlier attempt may have deleted the
+// user.
 func (w *writer) deleteUser(ctx context.Context) {
 	n := w.rng.IntN(len(w.lifecycles))
 	l := w.lifecycles[n]
@@ -221,14 +227,14 @@ func (w *writer) deleteUser(ctx context.Context) {
 	})
 }
 
-// write is one change, to be repeated until it is acknowledged. Repeating it never changes what it means.
+// write describes an idempotent request that is retried until it is acknowledged.
 type write struct {
 	kind, key    string
-	version      int64 // 0 for a read that belongs to a write
+	version      int64 // 0 for a lookup that is part of a write
 	register     *register
 	method, path string
 	body         []byte
-	retryStatus  int // a status that acknowledges once an earlier try may have been applied; 0: none
+	retryStatus  int // status that means success if an earlier attempt may have been applied; 0 if none
 }
 
 func (w *writer) sendAndAck(ctx context.Context, wr write) {
@@ -237,7 +243,8 @@ func (w *writer) sendAndAck(ctx context.Context, wr write) {
 	}
 }
 
-// sendWithRetry repeats a write, wherever the balancer leads, until it is acknowledged.
+// sendWithRetry sends a write through the load balancer and retries it until it gets a response other than 503. It also
+// reports whether that response acknowledges the write.
 func (w *writer) sendWithRetry(ctx context.Context, wr write) (response, bool) {
 	maybeApplied := false
 	start := time.Now()

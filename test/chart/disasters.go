@@ -13,11 +13,12 @@ import (
 	"domicile/test/region"
 )
 
-// Scripts for what the manual describes without giving the commands, or advises against.
+// Scripts for procedures that the manual describes without giving the commands, or advises against.
 const (
 	stopRegion = "helm " + upgrade + "replicas=0 --wait\nkubectl wait --for=delete --timeout=2m pod/us-{0,1,2}\n"
 
-	// stopAfterRestore finds the restore, which is the revision before the one that started the region.
+	// stopAfterRestore saves the Helm revision of the restore in $restore and stops the region. The restore is the
+	// revision before the one that started the region.
 	stopAfterRestore  = "restore=$(($(helm get all us --template '{{.Release.Version}}') - 1))\n" + stopRegion
 	rollBackToRestore = "helm rollback us $restore --wait --wait-for-jobs"
 
@@ -30,8 +31,8 @@ const (
 		helm ` + upgrade + `restore.file=/mnt/backups/missing --wait --wait-for-jobs`
 )
 
-// createBackupClaim creates the shared volume that values/backups.yaml names. It has the labels of the nodes' claims, and
-// the manual's commands must still not delete it.
+// createBackupClaim creates the shared volume claim that values/backups.yaml refers to. The claim has the same labels
+// as the nodes' claims, to verify that the manual's commands still do not delete it.
 func (s *scenario) createBackupClaim(ctx context.Context) error {
 	var node claim
 	if err := s.kube.get(ctx, core+"/"+claims+"/data-us-0", &node); err != nil {
@@ -59,7 +60,7 @@ func (s *scenario) loseAllVolumes(ctx context.Context) error {
 	})
 }
 
-// checkOpsResponse returns an error unless a path of a pod's operations port has a text.
+// checkOpsResponse returns an error unless the response from a path on the pod's operations port contains text.
 func (s *scenario) checkOpsResponse(ctx context.Context, pod, path, text string) error {
 	var found struct{ Status struct{ PodIP string } }
 	if err := s.kube.get(ctx, core+"/pods/"+pod, &found); err != nil || found.Status.PodIP == "" {
@@ -72,18 +73,19 @@ func (s *scenario) checkOpsResponse(ctx context.Context, pod, path, text string)
 	return err
 }
 
-// checkMemoryLimit checks that the runtime got 95 % of the default limit of 4 GiB.
+// checkMemoryLimit checks that the Go runtime's memory limit is 95% of the default limit of 4 GiB.
 func (s *scenario) checkMemoryLimit(ctx context.Context) error {
 	return s.checkOpsResponse(ctx, "us-0", "/metrics", "go_gc_gomemlimit_bytes 4.096e+09")
 }
 
-// checkOpenShiftValues checks that OpenShift's values remove the user and the groups from a release that has set them.
+// checkOpenShiftValues checks that the values for OpenShift remove the user and group IDs from a Helm release that has
+// set them.
 func (s *scenario) checkOpenShiftValues(ctx context.Context) error {
 	return s.runScript(ctx, `helm upgrade us deploy/chart --reuse-values -f test/chart/values/openshift.yaml --dry-run=server |
 		grep -F 'securityContext: {"fsGroupChangePolicy":"OnRootMismatch","runAsNonRoot":true,"seccompProfile"'`)
 }
 
-// checkVolumeRetained checks that Kubernetes keeps the former volume of us-1, with its data.
+// checkVolumeRetained checks that Kubernetes retains the previous volume of us-1 and its data.
 func (s *scenario) checkVolumeRetained(ctx context.Context) error {
 	var list struct {
 		Items []struct {

@@ -1,7 +1,8 @@
-// Command chart installs deploy/chart with Helm on a real API server with real controllers, scales the region under load,
-// and restores it with the commands of the manual.
+// Command chart uses Helm to install deploy/chart on a real Kubernetes API server with real controllers. It then scales
+// the region under load, and restores it with the commands from the manual.
 //
-// It stands in for the scheduler, the kubelet, a provisioner of volumes, DNS and kube-proxy: each pod is a process with the pod's own command line,
-// environment and files, in a root directory and a network of its own. It never runs a container, and reaches nothing outside of
-// its namespaces. Run it from the root of the repository: make chart.
+// The command simulates the scheduler, the kubelet, a volume provisioner, DNS and kube-proxy. Each pod runs as a
+// process with the pod's command line, environment and files, in its own root directory and network namespace. The
+// command never runs a container and cannot reach anything outside its namespaces. Run it with "make chart" from the
+// root of the repository.
 package main

@@ -10,7 +10,8 @@ import (
 	"regexp"
 )
 
-// buildImage copies what the chart uses of the image to dir: the binary, and a shell with its libraries.
+// buildImage copies the parts of the container image that the chart uses to dir. These are the binary and a shell with
+// its libraries.
 func buildImage(ctx context.Context, binary, dir string) error {
 	libraries, err := exec.CommandContext(ctx, "ldd", "/bin/sh").Output()
 	files := map[string]string{"/usr/bin/domicile": binary, "/bin/sh": "/bin/sh"}

@@ -12,7 +12,7 @@ import (
 
 const publicHost = "us.domicile.example"
 
-// createSecrets makes the Secrets that the manual asks for, and a client that trusts the public certificate.
+// createSecrets creates the Secrets that the manual requires, and an HTTP client that trusts the public certificate.
 func (s *scenario) createSecrets(ctx context.Context) (errs error) {
 	pki := func(dir string, args ...string) {
 		errs = errors.Join(errs, execute(ctx, s.binary, append(append([]string{"pki"}, args...), "--dir", filepath.Join(s.dir, dir))...))
@@ -30,7 +30,7 @@ func (s *scenario) createSecrets(ctx context.Context) (errs error) {
 		pki("pki", "node", "--node", node, "--host", node)
 		keys[node+".pem"], keys[node+".key"] = read("pki/"+node+".pem"), read("pki/"+node+".key")
 	}
-	pki("web", "init", "--region", "web") // an authority that no pod knows
+	pki("web", "init", "--region", "web") // a CA that no pod trusts
 	pki("web", "node", "--node", "public", "--host", publicHost)
 	for name, data := range map[string]object{
 		"us-keys":  keys,
@@ -41,7 +41,7 @@ func (s *scenario) createSecrets(ctx context.Context) (errs error) {
 	}
 	var err error
 	s.client, err = newTLSClient(filepath.Join(s.dir, "web", "ca.pem"), publicHost)
-	// Each request is balanced anew, and Go repeats none.
+	// Without keep-alives, every request is load balanced separately, and net/http never retries one.
 	s.client.Transport.(*http.Transport).DisableKeepAlives = true
 	return errors.Join(errs, err)
 }

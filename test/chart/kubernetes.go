@@ -21,7 +21,7 @@ const (
 	namespace  = "domicile-us"
 	core       = "/api/v1/namespaces/" + namespace
 	apiServer  = "127.0.0.1:6443"
-	apiService = "10.96.0.1" // where pods find it
+	apiService = "10.96.0.1" // address at which pods reach the API server
 
 	etcdCommand      = "etcd --data-dir=etcd --listen-client-urls=http://127.0.0.1:2379 --advertise-client-urls=http://127.0.0.1:2379"
 	apiServerCommand = `kube-apiserver --etcd-servers=http://127.0.0.1:2379 --bind-address=127.0.0.1 --advertise-address=127.0.0.1
@@ -39,10 +39,10 @@ current-context: test
 `
 )
 
-// kubernetes is the API server, for its administrator.
+// kubernetes is an API server client with administrator credentials.
 type kubernetes struct{ region.API }
 
-// startKubernetes starts a control plane, with a namespace that admits only pods of the strictest security standard.
+// startKubernetes starts a control plane and creates a namespace that enforces the restricted Pod Security Standard.
 func startKubernetes(ctx context.Context, dir string) (kubernetes, error) {
 	k := kubernetes{region.API{Base: "https://" + apiServer, Token: rand.Text()}}
 	key, err := seal.NewSigningKey("RS256")
@@ -72,7 +72,7 @@ func startKubernetes(ctx context.Context, dir string) (kubernetes, error) {
 	return k, retry(ctx, func() error { return k.get(ctx, core+"/serviceaccounts/default", nil) })
 }
 
-// startDaemon starts a program that ends with the run's namespaces.
+// startDaemon starts a program in the background. The program runs until the test's namespaces are destroyed.
 func startDaemon(dir, line string) error {
 	args := strings.Fields(line)
 	cmd := exec.Command(args[0], args[1:]...)
@@ -107,7 +107,8 @@ func (k kubernetes) post(ctx context.Context, path string, body object) error {
 	return k.Do(ctx, http.MethodPost, path, body, nil)
 }
 
-// patchOrDelete merges a patch into an object, or deletes it. An object that is gone already is no error.
+// patchOrDelete applies a merge patch to an object or deletes it, depending on method. It is not an error if the object
+// no longer exists.
 func (k kubernetes) patchOrDelete(ctx context.Context, method, path string, patch any) error {
 	status, body, err := region.Call(ctx, k.Client, method, k.Base+path, k.Token, "application/merge-patch+json", patch)
 	if err == nil && status >= http.StatusMultipleChoices && status != http.StatusNotFound {
@@ -116,7 +117,7 @@ func (k kubernetes) patchOrDelete(ctx context.Context, method, path string, patc
 	return err
 }
 
-// uids returns the ids of all objects of a kind by their names: an object that was replaced has another.
+// uids returns the UIDs of all objects of a kind, by name. An object that was replaced has a new UID.
 func (k kubernetes) uids(ctx context.Context, kind string) (map[string]string, error) {
 	var list struct{ Items []struct{ Metadata metadata } }
 	err := k.get(ctx, core+"/"+kind, &list)

@@ -20,7 +20,8 @@ const (
 	clientPause = 50 * time.Millisecond
 )
 
-// loadGenerator is an identity provider that creates users through the Service and reads each back. It never asks twice.
+// loadGenerator simulates an identity provider that creates users through the Service and reads each one back. It never
+// retries a request.
 type loadGenerator struct {
 	path, token string
 	created     atomic.Int64
@@ -38,7 +39,7 @@ func (l *loadGenerator) prepare(ctx context.Context, operator region.API) error 
 	return err
 }
 
-// runDuring keeps the load up while something is done. One failed request is an error.
+// runDuring generates load while do runs. It returns an error if do or any request fails.
 func (l *loadGenerator) runDuring(ctx context.Context, scim region.API, do func() error) error {
 	loadCtx, cancel := context.WithCancel(ctx)
 	var group errgroup.Group
@@ -67,7 +68,7 @@ func (l *loadGenerator) createUser(ctx context.Context, scim region.API) error {
 	return scim.Do(ctx, http.MethodGet, "/Users/"+created.ID, nil, nil)
 }
 
-// checkUserCount wants as many users as were acknowledged.
+// checkUserCount checks that the number of users in the region equals the number of acknowledged creates.
 func (l *loadGenerator) checkUserCount(ctx context.Context, scim region.API) error {
 	var list struct{ TotalResults int64 }
 	if err := scim.Do(ctx, http.MethodGet, "/Users?count=0", nil, &list); err != nil {

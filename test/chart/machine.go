@@ -14,12 +14,12 @@ import (
 
 const machineName = "machine"
 
-// machine is the cluster's only one. It takes every pod.
+// machine simulates the only Kubernetes node in the cluster, which runs every pod.
 type machine struct {
 	kube     kubernetes
 	services *services
 	dir      string
-	fail     func(error) // ends the run
+	fail     func(error) // aborts the test
 
 	provisioning sync.Mutex
 }
@@ -30,9 +30,9 @@ func newMachine(ctx context.Context, kube kubernetes, binary, dir string, fail f
 		kube.post(ctx, "/api/v1/nodes", object{"metadata": object{"name": machineName}}))
 }
 
-// run starts the pods that appear, and tells those that are being deleted.
+// run polls the API server until ctx is done. It starts new pods and stops pods that are being deleted.
 func (m *machine) run(ctx context.Context) error {
-	cancels := make(map[string]context.CancelFunc) // by uid
+	cancels := make(map[string]context.CancelFunc) // by pod UID
 	for pause.For(ctx, 400*time.Millisecond) == nil {
 		var pods struct{ Items []pod }
 		hosts, err := m.services.refresh(ctx)

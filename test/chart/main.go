@@ -31,14 +31,15 @@ func main() {
 
 const dirEnv = "DOMICILE_CHART_DIR"
 
-// runInNamespaces runs this program again in namespaces, with which all its processes, mounts and addresses end.
+// runInNamespaces runs this program again in new namespaces. All processes, mounts and addresses that the child creates
+// disappear when it exits.
 func runInNamespaces() error {
 	dir, err := os.MkdirTemp("", "domicile-chart-")
 	if err != nil {
 		return err
 	}
 	cmd := exec.Command("/proc/self/exe", os.Args[1:]...)
-	// No more of the environment, which may name a real cluster.
+	// Do not pass on the rest of the environment, because it may refer to a real cluster.
 	cmd.Env = []string{dirEnv + "=" + dir, "HOME=" + dir, "KUBECONFIG=" + dir + "/kubeconfig", "PATH=" + os.Getenv("PATH")}
 	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
 	cmd.SysProcAttr = &syscall.SysProcAttr{
@@ -56,7 +57,8 @@ func runInNamespaces() error {
 	return os.RemoveAll(dir)
 }
 
-// singleUserEnv is set in a user namespace, where pods cannot have a user of their own.
+// singleUserEnv is the environment variable that is set when the test runs in a user namespace, where pods cannot run
+// as a separate user.
 const singleUserEnv = "DOMICILE_CHART_ONE_USER"
 
 func run(binary, dir string) error {
@@ -86,7 +88,7 @@ func run(binary, dir string) error {
 	return err
 }
 
-// execute runs a program to its end; an error has its output.
+// execute runs a program and waits for it to exit. If the program fails, the error includes its output.
 func execute(ctx context.Context, name string, args ...string) error {
 	if out, err := exec.CommandContext(ctx, name, args...).CombinedOutput(); err != nil {
 		return fmt.Errorf("%s %s: %w\n%s", name, strings.Join(args, " "), err, out)
@@ -94,7 +96,7 @@ func execute(ctx context.Context, name string, args ...string) error {
 	return nil
 }
 
-// retry tries for up to two minutes.
+// retry calls try until it succeeds, for up to two minutes.
 func retry(ctx context.Context, try func() error) error {
 	for deadline := time.Now().Add(2 * time.Minute); ; {
 		if err := try(); err == nil || time.Now().After(deadline) || pause.For(ctx, 500*time.Millisecond) != nil {

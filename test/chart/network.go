@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// setUpNetwork makes the run's namespace the router between pods.
+// setUpNetwork configures the test's namespace as the router between pods.
 func setUpNetwork(ctx context.Context) error {
 	return errors.Join(
 		syscall.Mount("proc", "/proc", "proc", 0, ""),
@@ -22,7 +22,7 @@ func setUpNetwork(ctx context.Context) error {
 		execute(ctx, "ip", "link", "set", "lo", "up"))
 }
 
-// addNetwork makes the network of the nth pod. As in a cluster, a pod that is replaced gets another address.
+// addNetwork creates the network namespace for the nth pod. As in a real cluster, a replacement pod gets a new address.
 func addNetwork(ctx context.Context, n int) (file, address string, err error) {
 	for _, line := range []string{
 		"netns add pod#", "link add pod# type veth peer name eth0 netns pod#", "addr add 198.18.#.1/30 dev pod#", "link set pod# up",
@@ -36,7 +36,8 @@ func addNetwork(ctx context.Context, n int) (file, address string, err error) {
 	return fmt.Sprint("/run/netns/pod", n), fmt.Sprintf("198.18.%d.2", n), nil
 }
 
-// forward passes each connection to an address on to a target. Like kube-proxy, it never tries a second one.
+// forward proxies each connection on ip and port to the address that target returns. Like kube-proxy, it never tries a
+// second target.
 func forward(ctx context.Context, ip string, port int, target func() string) error {
 	if err := execute(ctx, "ip", "addr", "replace", ip+"/32", "dev", "lo"); err != nil {
 		return err

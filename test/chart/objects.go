@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// The parts of Kubernetes' objects that the run reads.
+// The types in this file contain only the fields of Kubernetes objects that the test reads.
 
 type object = map[string]any
 
@@ -45,7 +45,7 @@ type probe struct {
 	PeriodSeconds, TimeoutSeconds, FailureThreshold int
 }
 
-// field refers to a field of the pod itself.
+// field is a downward API reference to a field of the pod.
 type field struct {
 	Path             string
 	FieldRef         struct{ FieldPath string }
@@ -62,7 +62,7 @@ func (f field) resolve(p pod) string {
 	return map[string]string{"metadata.name": p.Metadata.Name, "metadata.namespace": namespace}[f.FieldRef.FieldPath]
 }
 
-// mebibytes converts a quantity in Mi or Gi.
+// mebibytes converts a quantity with the suffix Mi or Gi to a number of mebibytes.
 func mebibytes(quantity string) int {
 	n, _ := strconv.Atoi(strings.TrimRight(quantity, "MGi"))
 	if strings.HasSuffix(quantity, "Gi") {

@@ -11,7 +11,7 @@ import (
 	"domicile/test/region"
 )
 
-// runProbes runs the pod's probes, at their own pace.
+// runProbes runs the pod's startup, liveness and readiness probes at their configured intervals.
 func (p *process) runProbes(ctx context.Context) {
 	c := p.Spec.Containers[0]
 	for started := range p.probeResults(ctx, c.StartupProbe) {
@@ -36,7 +36,8 @@ func (p *process) runProbes(ctx context.Context) {
 	}
 }
 
-// probeResults gives true for each success, and false for each failure from the threshold on.
+// probeResults runs a probe periodically. It yields true for each success, and false for each failure once the failure
+// threshold has been reached.
 func (p *process) probeResults(ctx context.Context, probe *probe) iter.Seq[bool] {
 	var url string
 	for _, port := range p.Spec.Containers[0].Ports {

@@ -15,7 +15,7 @@ import (
 	"time"
 )
 
-// process runs one pod. Where a kubelet would restart or kill a node, the run fails.
+// process runs one pod. The test fails in any situation in which a kubelet would restart or kill the pod.
 type process struct {
 	pod
 	*machine
@@ -31,7 +31,7 @@ func (p *process) failOnError(err error) {
 	}
 }
 
-// run is the life of the pod; wanted ends when it is being deleted.
+// run starts the pod and supervises it until it exits. The caller cancels podCtx when the pod is being deleted.
 func (p *process) run(ctx, podCtx context.Context) error {
 	cmd, err := p.start(ctx)
 	if err != nil {
@@ -52,7 +52,7 @@ func (p *process) run(ctx, podCtx context.Context) error {
 		return fmt.Errorf("ended by itself: %s", cmd.ProcessState)
 	case <-podCtx.Done():
 	}
-	_ = cmd.Process.Signal(syscall.SIGTERM) // if it has ended, that is told below
+	_ = cmd.Process.Signal(syscall.SIGTERM) // if the process has already exited, the select below handles that
 	select {
 	case err := <-exited:
 		return errors.Join(err, p.kube.patchOrDelete(ctx, http.MethodDelete, p.path()+"?gracePeriodSeconds=0", nil))
@@ -79,7 +79,8 @@ func (p *process) start(ctx context.Context) (*exec.Cmd, error) {
 	return cmd, errors.Join(startLogged(cmd, log), p.reportStatus(ctx, "Running", "False"))
 }
 
-// command returns the process of a container. All containers of a pod share the root directory of the first.
+// command returns the command that runs a container. All containers of a pod share the root directory of the first
+// container.
 func (p *process) command(c container, network string) *exec.Cmd {
 	nsenterArgs := []string{"--net=" + network, "--root=" + p.root, "--wd=" + p.root}
 	if user := p.Spec.SecurityContext; os.Getenv(singleUserEnv) == "" {

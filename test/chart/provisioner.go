@@ -10,7 +10,8 @@ import (
 	"syscall"
 )
 
-// provision returns the directory of a claim. Like most provisioners, it creates the volume only when a pod needs it.
+// provision returns the directory that backs a volume claim. Like most provisioners, it creates the volume only when a
+// pod needs it.
 func (m *machine) provision(ctx context.Context, name string) (disk string, err error) {
 	m.provisioning.Lock()
 	defer m.provisioning.Unlock()
@@ -26,7 +27,7 @@ func (m *machine) provision(ctx context.Context, name string) (disk string, err 
 	}
 	err = os.MkdirAll(disk, 0o700)
 	if slices.Contains(c.Spec.AccessModes, "ReadWriteMany") {
-		// Nodes refuse backups on their root file system.
+		// Nodes reject a backup location on their root file system.
 		err = errors.Join(err, syscall.Mount("tmpfs", disk, "tmpfs", 0, "mode=700"))
 	}
 	err = errors.Join(err, m.kube.post(ctx, volumes, object{"metadata": object{"name": volume}, "spec": object{

@@ -9,16 +9,16 @@ import (
 	"sync"
 )
 
-// services stands in for DNS and kube-proxy. Like them, it goes by the endpoints that Kubernetes publishes.
+// services simulates DNS and kube-proxy. Like them, it relies on the endpoints that Kubernetes publishes.
 type services struct {
 	kube      kubernetes
 	forwarded map[string]bool // by address
 
 	mu      sync.Mutex
-	targets map[string][]string // by the name of a service
+	targets map[string][]string // ready endpoints, by service name
 }
 
-// refresh takes over the present endpoints, and returns the names that pods can look up, as a hosts file.
+// refresh loads the current endpoints and returns a hosts file with the names that pods can resolve.
 func (s *services) refresh(ctx context.Context) (string, error) {
 	var all struct{ Items []service }
 	var slices struct{ Items []endpointSlice }

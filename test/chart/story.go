@@ -24,15 +24,15 @@ const (
 	allPods  = "us-0 us-1 us-2"
 )
 
-// step is a command line of Helm, a section of the manual or a script, and what must be true after it.
+// A step runs a Helm command, a section of the manual or a shell script, and describes the expected result.
 type step struct {
 	name, helm, manual, script string
 	before, after              func(*scenario, context.Context) error
-	nodes                      int    // pods, which all are ready and vote
-	underLoad                  bool   // no request may fail meanwhile
-	replacedPods               string // the pods that are replaced
-	replacedVolumes            string // the volumes that are replaced
-	wantErr                    string // what Helm or a Job says, if the step must fail
+	nodes                      int    // expected number of pods, all ready and voting
+	underLoad                  bool   // run the step under load; no request may fail
+	replacedPods               string // pods that must be replaced, separated by spaces
+	replacedVolumes            string // volumes that must be replaced, separated by spaces
+	wantErr                    string // if the step must fail, the expected output of Helm or a Job
 }
 
 var steps = []step{
@@ -85,7 +85,7 @@ var steps = []step{
 
 var startAfterRollback = step{name: "start after the rollback", manual: "After a rollback to a restore", nodes: 3}
 
-// scenario is an operator who takes a region through the steps.
+// A scenario runs the steps against a region, as an operator would.
 type scenario struct {
 	kube        kubernetes
 	services    *services
@@ -131,7 +131,8 @@ func (s *scenario) run(ctx context.Context) error {
 	return nil
 }
 
-// checkRegion wants the region to take a write and to have all earlier ones. Then the last node leads, which is the first to go.
+// checkRegion checks that the region accepts a write and has all earlier writes. It then transfers leadership to the
+// last node, which is the first to be removed when the region is scaled down.
 func (s *scenario) checkRegion(ctx context.Context, nodes int) error {
 	if s.load.token == "" {
 		if err := s.load.prepare(ctx, s.admin()); err != nil {
@@ -195,7 +196,7 @@ func readLogs(files []string) (logs []string) {
 	return logs
 }
 
-// checkSize wants so many pods, endpoints and voters, and no more.
+// checkSize checks that the region has exactly the given number of pods, ready endpoints and voters.
 func (s *scenario) checkSize(ctx context.Context, nodes int) error {
 	pods, err := s.kube.uids(ctx, nodePods)
 	if ready := s.services.readyEndpoints("us"); len(pods) != nodes || len(ready) != nodes {
@@ -220,7 +221,8 @@ func (s *scenario) checkSize(ctx context.Context, nodes int) error {
 	return nil
 }
 
-// checkReplaced compares the objects of a kind with those of before. Pods may go; a volume that went counts as replaced.
+// checkReplaced checks that want lists exactly the objects of the given kind that have been replaced. The before map
+// holds their earlier UIDs by name. A deleted volume counts as replaced, but a deleted pod does not.
 func (s *scenario) checkReplaced(ctx context.Context, kind string, before map[string]string, want string) error {
 	now, err := s.kube.uids(ctx, kind)
 	var names []string

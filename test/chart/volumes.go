@@ -12,7 +12,7 @@ import (
 	"syscall"
 )
 
-// makeRoot gives the pod the image and its volumes.
+// makeRoot creates the pod's root file system by unpacking the image and mounting the volumes.
 func (p *process) makeRoot(ctx context.Context) error {
 	err := unpackImage(filepath.Join(p.dir, "image"), p.root)
 	for _, mount := range p.Spec.Containers[0].VolumeMounts {
@@ -49,7 +49,7 @@ func (p *process) mount(ctx context.Context, v volume, target string) error {
 	return fmt.Errorf("volume %s is of an unknown kind", v.Name)
 }
 
-// applyFSGroup gives a volume to the pod's fsGroup, as the policy OnRootMismatch does.
+// applyFSGroup gives the pod's fsGroup ownership of a volume, following the OnRootMismatch policy.
 func (p *process) applyFSGroup(disk string) error {
 	var root syscall.Stat_t
 	if err := syscall.Stat(disk, &root); err != nil || int(root.Gid) == p.Spec.SecurityContext.FSGroup || os.Getenv(singleUserEnv) != "" {
@@ -67,7 +67,7 @@ func (p *process) applyFSGroup(disk string) error {
 	})
 }
 
-// setPermissions leaves a file to root and gives it the pod's fsGroup.
+// setPermissions sets the mode of a file, and makes root its owner and the pod's fsGroup its group.
 func (p *process) setPermissions(file string, mode os.FileMode) error {
 	if os.Getenv(singleUserEnv) != "" {
 		return os.Chmod(file, mode)
@@ -75,7 +75,7 @@ func (p *process) setPermissions(file string, mode os.FileMode) error {
 	return errors.Join(os.Chown(file, 0, p.Spec.SecurityContext.FSGroup), os.Chmod(file, mode))
 }
 
-// projectedFiles returns the files of a source by their names.
+// projectedFiles returns the contents of the files in a projected volume source, keyed by file name.
 func (p *process) projectedFiles(ctx context.Context, s source) (map[string][]byte, error) {
 	switch {
 	case s.Secret != nil:

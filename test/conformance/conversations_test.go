@@ -14,7 +14,8 @@ import (
 	"domicile/test/region"
 )
 
-// conversationsDir names a directory of further conversations, in the form of scim/scimtest/testdata/FORMAT.md.
+// conversationsDir names a directory of external conversations in the format described in
+// scim/scimtest/testdata/FORMAT.md.
 var conversationsDir = flag.String("conversations", "", "a directory of conversations to replay instead of those that travel with the project")
 
 // binary is built once for all tests.
@@ -22,8 +23,8 @@ var binary string
 
 func TestMain(m *testing.M) { os.Exit(region.Main(m, &binary)) }
 
-// TestConversations replays every conversation against a follower of a region of three nodes: once under the profile it was
-// written for, once under strict.
+// TestConversations replays every conversation against a follower in a three-node region, once under the profile that
+// it was written for and once under the strict profile.
 func TestConversations(t *testing.T) {
 	conversations := loadConversations(t)
 	r := region.New(t, region.Options{Binary: binary})
@@ -73,7 +74,7 @@ func loadConversations(t *testing.T) []scimtest.Conversation {
 	return conversations
 }
 
-// printReport writes the tables that `make conformance` is for.
+// printReport prints the result tables of `make conformance`.
 func printReport(t *testing.T, own, strict scimtest.Report) {
 	t.Helper()
 	bySection := func(r scimtest.Result) []string { return sectionsOf(r.ID) }
@@ -112,7 +113,7 @@ func tallyAll(r scimtest.Report) scimtest.Tally {
 	return r.TallyBy(func(scimtest.Result) []string { return []string{"all"} })
 }
 
-// checkAllRejected checks that strict refused everything that it is said to refuse.
+// checkAllRejected checks that the strict profile rejected every replayed step that is listed in strictRejections.
 func checkAllRejected(t *testing.T, strict scimtest.Report) {
 	t.Helper()
 	rejected := make(map[[2]string]bool)
@@ -130,7 +131,6 @@ func checkAllRejected(t *testing.T, strict scimtest.Report) {
 	}
 }
 
-// TestSections_coverEveryConversation keeps the table of sections complete.
 func TestSections_coverEveryConversation(t *testing.T) {
 	conversations, err := scimtest.Conversations()
 	if err != nil {

@@ -1,4 +1,6 @@
-// Package conformance replays the scripted SCIM conversations of scim/scimtest against a follower of a region of three real
-// nodes, under the profile that each was written for and under strict, and prints how they went per identity provider and
-// per section of the RFCs. It never looks inside the nodes: what it knows, it was answered.
+// Package conformance replays the scripted SCIM conversations of scim/scimtest against a follower in a region of three
+// real nodes. Each conversation runs under the profile that it was written for and under the strict profile. The
+// results are printed per identity provider and per RFC section.
+//
+// The tests use only HTTP responses and never inspect the internals of a node.
 package conformance

@@ -2,7 +2,8 @@ package conformance
 
 import "strings"
 
-// sections says which sections of the RFCs a conversation is about. A conversation counts for each of its sections.
+// sections maps each conversation to the RFC sections that it covers. A conversation is counted in each of its
+// sections.
 var sections = map[string][]string{
 	"auth0-01-event-stream":               {search, create, replace},
 	"authentik-01-full-sync":              {discovery, patchGroups, replace},
@@ -71,7 +72,7 @@ var sections = map[string][]string{
 	"rfc-40-unknown-attributes":           {create, "RFC 7643 §2.1 attribute names"},
 }
 
-// The sections that many conversations are about.
+// Sections that are covered by many conversations.
 const (
 	create      = "RFC 7644 §3.3 create"
 	search      = "RFC 7644 §3.4.2 query"
@@ -87,8 +88,8 @@ const (
 	discovery   = "RFC 7644 §4 discovery"
 )
 
-// sectionsOf returns the sections of a conversation. One that the table does not know, because it came from elsewhere, is
-// shown under its provider's name, so that the table of sections is still one of all conversations.
+// sectionsOf returns the sections that a conversation covers. An external conversation that is not in the table is
+// listed under the name of its identity provider, so that the report by section still includes every conversation.
 func sectionsOf(id string) []string {
 	if known, ok := sections[id]; ok {
 		return known

@@ -6,16 +6,16 @@ import (
 	"domicile/scim/scimtest"
 )
 
-// strictRejection is what the strict profile answers to a step that exists to show a quirk.
+// A strictRejection is the expected response of the strict profile to a step that demonstrates a quirk.
 type strictRejection struct {
 	conversation string
 	step         string
-	status       int // 2xx: strict obeys, but does not do the client the favour
+	status       int // 2xx if the request succeeds but the quirk is not applied
 	scimType     string
 }
 
-// strictRejections are all steps of all conversations that strict does not answer as interop does. Whatever is not listed here must
-// pass under strict; whatever is must be refused exactly so.
+// strictRejections lists every step to which the strict and interop profiles respond differently. Under the strict
+// profile, a listed step must get exactly the listed response, and all other steps must pass.
 var strictRejections = []strictRejection{
 	{"entra-02-create-default-mapping", "match by externalId unquoted", 400, "invalidFilter"},
 	{"interop-01-filtered-path-upsert", "upsert by replace", 400, "noTarget"},
@@ -39,7 +39,8 @@ var strictRejections = []strictRejection{
 	{"field-13-emails-as-text", "still the address at work", 200, ""},
 }
 
-// isExpectedRejection reports whether a failure under strict is one of the refusals, said in the protocol's own words.
+// isExpectedRejection reports whether a failure under the strict profile is listed in strictRejections and has the
+// expected status and scimType.
 func isExpectedRejection(f scimtest.Failure) bool {
 	i := slices.IndexFunc(strictRejections, func(r strictRejection) bool { return r.conversation == f.Conversation && r.step == f.Step })
 	if i < 0 {

@@ -21,7 +21,8 @@ import (
 	"domicile/test/region"
 )
 
-// chromium is Debian's, headless, which most tests share: it starts once the first one needs it, and ends with closeBrowser.
+// chromium returns the headless Chromium that most tests share. The browser starts on first use and is stopped by
+// closeBrowser.
 var chromium = sync.OnceValues(func() (context.Context, error) {
 	browser, end, err := launchChromium(context.Background(), filepath.Join(laptop.dir, "..", "chromium"))
 	if err != nil {
@@ -34,7 +35,7 @@ var chromium = sync.OnceValues(func() (context.Context, error) {
 
 var closeBrowser = func() {}
 
-// launchChromium starts a Chromium whose profile is a directory.
+// launchChromium starts Chromium with the given profile directory, and returns a function that stops it.
 func launchChromium(ctx context.Context, profile string, extra ...chromedp.ExecAllocatorOption) (context.Context, func(), error) {
 	path, err := exec.LookPath("chromium")
 	if err != nil {
@@ -48,8 +49,8 @@ func launchChromium(ctx context.Context, profile string, extra ...chromedp.ExecA
 	return browser, func() { cancel(); cancelAllocator() }, nil
 }
 
-// newBrowser opens a browser that knows nothing yet: one with options of its own is a process of its own. Screenshots go to the directory
-// that the environment variable SCREENSHOTS names, if it does.
+// newBrowser opens a browser with no cookies or history. If extra options are given, the browser runs in a separate
+// process. Otherwise it is a new context of the shared Chromium.
 func newBrowser(t *testing.T, extra ...chromedp.ExecAllocatorOption) context.Context {
 	t.Helper()
 	var browser context.Context
@@ -69,7 +70,7 @@ func newBrowser(t *testing.T, extra ...chromedp.ExecAllocatorOption) context.Con
 	return limited
 }
 
-// step runs actions and fails with what the page showed.
+// step runs the actions in the browser. If one fails, the test fails with the URL and text of the current page.
 func step(t *testing.T, browser context.Context, what string, actions ...chromedp.Action[chromedp.Void]) {
 	t.Helper()
 	for _, action := range actions {
@@ -80,7 +81,8 @@ func step(t *testing.T, browser context.Context, what string, actions ...chromed
 	}
 }
 
-// clickAndWait clicks on what leads to another page and waits until that one is there: the text that is awaited next may stand on both.
+// clickAndWait clicks an element and waits until the next page has loaded. Waiting for a text is not enough, because
+// the text may appear on both pages.
 func clickAndWait(t *testing.T, browser context.Context, what, selector string) {
 	t.Helper()
 	step(t, browser, what, chromedp.WaitVisible(selector), chromedp.Evaluate[chromedp.Void]("void (window.left = true)"), chromedp.Click(selector))
@@ -94,14 +96,14 @@ func clickAndWait(t *testing.T, browser context.Context, what, selector string) 
 	t.Fatalf("%s: no other page after %s:\n%s", what, location, text)
 }
 
-// currentPage returns the address and the text of the page.
+// currentPage returns the URL and the text of the current page.
 func currentPage(browser context.Context) (location, text string) {
 	location, _ = chromedp.Run(browser, chromedp.Location())
 	text, _ = chromedp.Run(browser, chromedp.Evaluate[string]("document.body ? document.body.innerText : ''"))
 	return location, text
 }
 
-// awaitText waits until the page at a URL prefix shows a text.
+// awaitText waits until the browser shows a page whose URL starts with prefix and that contains text.
 func awaitText(t *testing.T, browser context.Context, prefix, text string) {
 	t.Helper()
 	deadline := time.Now().Add(20 * time.Second)
@@ -115,7 +117,7 @@ func awaitText(t *testing.T, browser context.Context, prefix, text string) {
 	t.Fatalf("no %q at %s; the page is %s:\n%s", text, prefix, location, body)
 }
 
-// The looks of a page: as on a desk, on a phone, and in the dark.
+// displayModes are the modes in which screenshots are taken: desktop, phone and dark.
 var displayModes = []struct {
 	suffix string
 	set    chromedp.Action[chromedp.Void]
@@ -125,7 +127,8 @@ var displayModes = []struct {
 	{"-dark", chromedp.Steps(chromedp.EmulateViewport(1000, 800), emulateColorScheme("dark"))},
 }
 
-// emulateColorScheme tells the page which colours the person prefers, and that nothing should move: a picture does not wait.
+// emulateColorScheme sets the preferred color scheme. It also requests reduced motion, because screenshots do not wait
+// for animations.
 func emulateColorScheme(name string) chromedp.Action[chromedp.Void] {
 	return chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {
 		_, err := cdp.Call(ctx, tab, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{
@@ -137,7 +140,8 @@ func emulateColorScheme(name string) chromedp.Action[chromedp.Void] {
 	})
 }
 
-// screenshot takes a picture of the page in each of its looks, where pictures are wanted.
+// screenshot saves a screenshot of the page in each display mode to the directory named by the SCREENSHOTS environment
+// variable. It does nothing if the variable is not set.
 func screenshot(t *testing.T, browser context.Context, name string) {
 	t.Helper()
 	dir := os.Getenv("SCREENSHOTS")
@@ -157,7 +161,7 @@ func screenshot(t *testing.T, browser context.Context, name string) {
 	step(t, browser, "look as before", displayModes[0].set)
 }
 
-// homeURL is the address of a region's pages.
+// homeURL returns the base URL of a region's pages.
 func homeURL(r dev.RegionManifest) string { return strings.TrimSuffix(r.LoginURL, "/login") }
 
 const (
@@ -166,7 +170,7 @@ const (
 	buttonSignOut = `form[action="/logout"] button`
 )
 
-// startSignIn types an address at a sign-in page and goes as far as the demo provider's.
+// startSignIn opens a sign-in page, submits the email address, and waits for the page of the demo identity provider.
 func startSignIn(t *testing.T, browser context.Context, page, email string) {
 	t.Helper()
 	step(t, browser, "open the sign-in page", chromedp.Navigate(page))
@@ -174,28 +178,28 @@ func startSignIn(t *testing.T, browser context.Context, page, email string) {
 	awaitText(t, browser, laptop.IdP.Issuer, "Demo identity provider")
 }
 
-// submitEmail types an address at the sign-in page that is open, and sends it.
+// submitEmail enters an email address on the current sign-in page and submits the form.
 func submitEmail(t *testing.T, browser context.Context, email string) {
 	t.Helper()
 	step(t, browser, "type the address", chromedp.WaitVisible(inputEmail), chromedp.SetValue(inputEmail, email))
 	clickAndWait(t, browser, "send the address", buttonStart)
 }
 
-// authenticate signs in at the demo provider's page.
+// authenticate submits the credentials on the page of the demo identity provider.
 func authenticate(t *testing.T, browser context.Context, login dev.LoginManifest) {
 	t.Helper()
 	step(t, browser, "type the password", chromedp.SetValue(inputEmail, login.Email), chromedp.SendKeys("#password", login.Password))
 	clickAndWait(t, browser, "sign in at the provider", `form button[type=submit]`)
 }
 
-// signInWithSSO types an address at a region's sign-in page and signs in at the demo provider.
+// signInWithSSO signs a user in to a region through the demo identity provider.
 func signInWithSSO(t *testing.T, browser context.Context, r dev.RegionManifest, login dev.LoginManifest) {
 	t.Helper()
 	startSignIn(t, browser, r.LoginURL, login.Email)
 	authenticate(t, browser, login)
 }
 
-// newSignedInBrowser opens a browser and signs somebody in.
+// newSignedInBrowser opens a browser, signs a user in, and waits for a page that shows the user's name.
 func newSignedInBrowser(t *testing.T, r dev.RegionManifest, email, name string) context.Context {
 	t.Helper()
 	browser := newBrowser(t)
@@ -204,8 +208,8 @@ func newSignedInBrowser(t *testing.T, r dev.RegionManifest, email, name string) 
 	return browser
 }
 
-// sendCallback goes to the callback of the sign-in whose provider page is open, with what a provider would send; the state and the
-// issuer are added.
+// sendCallback simulates a response from the identity provider, whose page must be open. It navigates to the callback
+// URL with the given values plus the state and iss parameters.
 func sendCallback(t *testing.T, browser context.Context, values url.Values) {
 	t.Helper()
 	query := authorizationRequest(t, browser)
@@ -214,7 +218,8 @@ func sendCallback(t *testing.T, browser context.Context, values url.Values) {
 	step(t, browser, "answer", chromedp.Navigate(query.Get("redirect_uri")+"?"+values.Encode()))
 }
 
-// authorizationRequest reads the authorization request from the address of the provider's page.
+// authorizationRequest returns the parameters of the authorization request from the URL of the identity provider's
+// page.
 func authorizationRequest(t *testing.T, browser context.Context) url.Values {
 	t.Helper()
 	location, _ := currentPage(browser)
@@ -236,7 +241,7 @@ func demoUser(t *testing.T, email string) dev.LoginManifest {
 	return dev.LoginManifest{}
 }
 
-// setActive finds a user by userName and PATCHes it, as an IdP does.
+// setActive finds a user by userName and activates or deactivates the user with a SCIM PATCH, as an IdP would.
 func setActive(t *testing.T, o dev.OrganizationManifest, userName string, active bool) {
 	t.Helper()
 	var found struct {

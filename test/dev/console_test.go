@@ -17,7 +17,8 @@ import (
 	"domicile/test/region"
 )
 
-// submitForm fills in fields of the page, by their ids, and presses the button that says what to do.
+// submitForm fills in a form and clicks the button for the given action. The fields are pairs of a CSS selector and a
+// value.
 func submitForm(t *testing.T, browser context.Context, action string, fields ...string) {
 	t.Helper()
 	button := fmt.Sprintf(`button[name="do"][value=%q]:not(.default)`, action)
@@ -28,12 +29,13 @@ func submitForm(t *testing.T, browser context.Context, action string, fields ...
 	clickAndWait(t, browser, action, button+", "+hidden)
 }
 
-// The whole way of a new customer, on pages alone: the operator makes an organization, its owner sets a passkey, proves a domain, connects
-// the identity provider and tests it; the operator approves; groups arrive, lead to teams, and a person signs in until the provider takes them
-// away.
+// A new customer is onboarded entirely in the browser. The operator creates an organization. Its owner adds a passkey,
+// verifies a domain, and connects and tests the identity provider, and the operator approves the connection. Groups are
+// then provisioned and mapped, and a user has access until the identity provider deactivates the user.
 func TestBrowser_onboardsCustomerInConsole(t *testing.T) { onboardCustomer(t, true) }
 
-// The same without script: the owner is invited, and signs in with a mailed code. A form that is sent after the session has ended is not lost.
+// Onboarding also works without JavaScript. The owner is invited and signs in with an emailed code. A form that is
+// submitted after the session has ended is not lost.
 func TestBrowser_onboardsCustomerWithoutJavaScript(t *testing.T) {
 	owner, console, email := onboardCustomer(t, false)
 	step(t, owner, "see the people", chromedp.Navigate(console+"/people"), chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {
@@ -51,13 +53,13 @@ func TestBrowser_onboardsCustomerWithoutJavaScript(t *testing.T) {
 	awaitText(t, owner, console+"/people", "late@late.example")
 }
 
-// onboardCustomer goes the whole way, with script in the browsers or without, and returns the owner's browser, the address of the console, and
-// the owner's own.
+// onboardCustomer onboards a new customer, with or without JavaScript. It returns the owner's browser, the URL of the
+// console, and the owner's email address.
 func onboardCustomer(t *testing.T, withJavaScript bool) (owner context.Context, console, email string) {
 	t.Helper()
 	eu, spare := laptop.Regions[1], laptop.IdP.Spare
 	home := homeURL(eu)
-	slug := "hopper-" + strings.ToLower(rand.Text()[:8]) // another one whenever the test is repeated
+	slug := "hopper-" + strings.ToLower(rand.Text()[:8]) // unique, so that the test can be repeated
 	rootEmail := "root@" + slug + ".example"
 	console = home + "/console/" + slug
 
@@ -77,7 +79,7 @@ func onboardCustomer(t *testing.T, withJavaScript bool) (owner context.Context, 
 	step(t, operator, "see the organizations", chromedp.Navigate(home+"/region/organizations"))
 	submitForm(t, operator, "create", "#name", "Hopper", "#slug", slug, `input[name="root.email"]`, rootEmail)
 	awaitText(t, operator, home+"/region/organizations", "Hopper was created.")
-	t.Cleanup(func() { // and the domain is free again
+	t.Cleanup(func() { // deleting the organization releases the domain
 		if err := region.Run(context.WithoutCancel(t.Context()), laptop.binary, "org", "delete", slug, "--yes", "--dev", laptop.dir, "--region", eu.ID); err != nil {
 			t.Error(err)
 		}
@@ -90,7 +92,7 @@ func onboardCustomer(t *testing.T, withJavaScript bool) (owner context.Context, 
 	} else {
 		step(t, operator, "see the people", chromedp.Navigate(console+"/people"))
 		submitForm(t, operator, "invite", "#email", email, "#role", "owner")
-		submitForm(t, operator, "invite") // an owner is made on purpose
+		submitForm(t, operator, "invite") // inviting an owner requires confirmation
 		signInByEmail(t, owner, eu, email)
 	}
 	awaitText(t, owner, console, "Verify a domain")
@@ -114,7 +116,6 @@ func onboardCustomer(t *testing.T, withJavaScript bool) (owner context.Context, 
 	return owner, console, email
 }
 
-// disableJavaScript makes a browser run none.
 func disableJavaScript(t *testing.T, browser context.Context) {
 	t.Helper()
 	step(t, browser, "run no script", chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {
@@ -123,7 +124,8 @@ func disableJavaScript(t *testing.T, browser context.Context) {
 	}))
 }
 
-// connectProvider proves the spare domain, and connects and tests the demo provider; the operator approves.
+// connectProvider has the owner verify the spare domain and connect and test the demo identity provider. The operator
+// approves the request, and the owner activates the connection.
 func connectProvider(t *testing.T, operator, owner context.Context, home, slug string) {
 	t.Helper()
 	spare, console := laptop.IdP.Spare, home+"/console/"+slug
@@ -164,7 +166,7 @@ func connectProvider(t *testing.T, operator, owner context.Context, home, slug s
 	awaitText(t, owner, console+"/requests/", "now sign in through")
 }
 
-// provisionGroup makes a token for directory sync, and sends a person and a group with it.
+// provisionGroup creates a SCIM token in the console and uses it to provision a user and a group.
 func provisionGroup(t *testing.T, owner context.Context, console string, withJavaScript bool) (organization dev.OrganizationManifest) {
 	t.Helper()
 	step(t, owner, "see directory sync", chromedp.Navigate(console+"/directory-sync"))
@@ -195,6 +197,6 @@ func provisionGroup(t *testing.T, owner context.Context, console string, withJav
 	if !withJavaScript {
 		step(t, owner, "look again", chromedp.Reload())
 	}
-	awaitText(t, owner, console+"/directory-sync", "Your identity provider is connected") // with script, by itself
+	awaitText(t, owner, console+"/directory-sync", "Your identity provider is connected") // with JavaScript, the page updates without a reload
 	return organization
 }

@@ -44,7 +44,8 @@ func TestManifest_listsRegionsNodesAndOrganizations(t *testing.T) {
 	}
 }
 
-// The demo people arrive in groups that lead to teams, and one group to a role, as the printed command tells.
+// The demo users are in groups that are mapped to teams, and one group is mapped to a role. The explain command that
+// `domicile dev` prints shows both.
 func TestDemo_mapsGroupsToTeams(t *testing.T) {
 	_, command, found := strings.Cut(laptop.out.String(), "bin/domicile explain ")
 	if !found {

@@ -1,3 +1,3 @@
-// Package dev tests `domicile dev` as a new user would: one command, two regions, a browser, a killed node.
-// It never talks to anything that dev.json does not list.
+// Package dev tests `domicile dev` the way a new user would try it: the tests start two regions with one command, use
+// them in a browser, and kill a node. They get the addresses of the regions from dev.json.
 package dev

@@ -16,8 +16,8 @@ import (
 	"domicile/test/region"
 )
 
-// Signing out ends the session here and, on the way by the provider (RP-Initiated Logout), the provider's own: the next
-// sign-in is asked for a password again.
+// Signing out ends the region's session and, through RP-Initiated Logout, the session at the identity provider. The
+// next sign-in asks for a password again.
 func TestBrowser_signOutEndsIdentityProviderSession(t *testing.T) {
 	us := laptop.Regions[0]
 	browser := newSignedInBrowser(t, us, "ada@acme.example", "Ada Byron")
@@ -34,7 +34,7 @@ func TestBrowser_signOutEndsIdentityProviderSession(t *testing.T) {
 	step(t, browser, "open the pages again", chromedp.Navigate(homeURL(us)+"/"))
 	awaitText(t, browser, us.LoginURL, "Work e-mail")
 	submitEmail(t, browser, "ada@acme.example")
-	awaitText(t, browser, laptop.IdP.Issuer, "Demo identity provider") // it does not know the browser any more
+	awaitText(t, browser, laptop.IdP.Issuer, "Demo identity provider") // the IdP session has ended
 
 	step(t, browser, "follow a link to the logout", chromedp.Navigate(homeURL(us)+"/logout"))
 	awaitText(t, browser, homeURL(us)+"/logout", "You are signed out")
@@ -42,8 +42,9 @@ func TestBrowser_signOutEndsIdentityProviderSession(t *testing.T) {
 	awaitText(t, browser, us.LoginURL, "Work e-mail")
 }
 
-// An application of the SaaS signs a person in through the region, which asks the organization's provider; signing out there
-// signs out here and at the provider, and signing out here signs out of the application.
+// An application signs a user in through the region, which delegates to the organization's identity provider. Signing
+// out of the application also signs the user out of the region and the identity provider. Signing out of the region
+// also signs the user out of the application.
 func TestBrowser_signsInToAndOutOfApplication(t *testing.T) {
 	us := laptop.Regions[0]
 	app := startExampleApp(t, us)
@@ -70,7 +71,7 @@ func TestBrowser_signsInToAndOutOfApplication(t *testing.T) {
 	signIn()
 	awaitText(t, browser, us.LoginURL, "Work e-mail")
 	submitEmail(t, browser, "alan@acme.example")
-	awaitText(t, browser, laptop.IdP.Issuer, "Demo identity provider") // it does not know the browser any more
+	awaitText(t, browser, laptop.IdP.Issuer, "Demo identity provider") // the IdP session has ended
 	authenticate(t, browser, demoUser(t, "alan@acme.example"))
 	awaitText(t, browser, app+"/", "Engineering: member")
 	step(t, browser, "sign out here", chromedp.Navigate(homeURL(us)+"/"))
@@ -80,14 +81,15 @@ func TestBrowser_signsInToAndOutOfApplication(t *testing.T) {
 	awaitText(t, browser, app, "Sign in")
 }
 
-// startExampleApp runs deploy/examples/app as an application of a region, and returns its address.
+// startExampleApp runs deploy/examples/app as an application of a region, and returns its URL.
 func startExampleApp(t *testing.T, r dev.RegionManifest) string {
 	t.Helper()
 	callAsOperator(t, r, http.MethodPatch, "/organizations/"+r.Organizations[0].ID, map[string]any{"reference_id": "1"}, nil)
 	return example.BuildGo(t).Start(t, region.API{Client: client, Base: r.URL + "/api/v1", Token: r.OperatorToken}, example.StartDatabase(t))
 }
 
-// The leader tells an application over the back channel that a session has ended, in a token that a stock library accepts.
+// When a session ends, the leader sends the application a back-channel logout token that an off-the-shelf library
+// accepts.
 func TestBrowser_sendsBackChannelLogout(t *testing.T) {
 	us := laptop.Regions[0]
 	codes, tokens := make(chan string, 10), make(chan string, 10)

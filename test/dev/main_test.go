@@ -20,7 +20,7 @@ import (
 	"domicile/test/region"
 )
 
-// laptop is one running `domicile dev`, shared by the tests of this package.
+// laptop is the `domicile dev` instance that all tests in this package share.
 var laptop *installation
 
 func TestMain(m *testing.M) { os.Exit(run(m)) }
@@ -59,7 +59,7 @@ type installation struct {
 	dev.Manifest
 }
 
-// start runs the command and waits for its table.
+// start runs `domicile dev` and waits until it has printed its summary.
 func (i *installation) start(args ...string) error {
 	if i.base == 0 {
 		var err error
@@ -91,7 +91,7 @@ func (i *installation) reload() (err error) {
 	return err
 }
 
-// stop is Ctrl-C.
+// stop interrupts the process, as Ctrl-C does, and waits for it to exit.
 func (i *installation) stop() error {
 	if err := i.cmd.Process.Signal(os.Interrupt); err != nil {
 		return err
@@ -106,10 +106,11 @@ func (i *installation) controlNode(action, node string) error {
 	return region.Run(context.Background(), i.binary, "dev", action, node, "--data", i.dir)
 }
 
-// client speaks for an API client; names below localhost go to loopback, as browsers have it.
+// client is the HTTP client for API requests. Like a browser, it resolves subdomains of localhost to the loopback
+// address.
 var client = region.NewClient()
 
-// createUser provisions a user through a URL below an organization's SCIM base.
+// createUser provisions a user at the given SCIM base URL, and returns the status and body of the response.
 func createUser(t *testing.T, base, token, userName string) (int, string) {
 	t.Helper()
 	body := map[string]any{"schemas": []string{"urn:ietf:params:scim:schemas:core:2.0:User"}, "userName": userName}
@@ -120,7 +121,7 @@ func createUser(t *testing.T, base, token, userName string) (int, string) {
 	return status, string(raw)
 }
 
-// lockedBuffer is a buffer that a process writes while a test reads.
+// lockedBuffer is a buffer that a test can read while a process writes to it.
 type lockedBuffer struct {
 	mu  sync.Mutex
 	buf bytes.Buffer

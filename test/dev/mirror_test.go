@@ -21,7 +21,7 @@ import (
 
 const examples = "../../deploy/examples"
 
-// consumer is a process of deploy/examples/mirror.
+// A consumer is a process that runs one of the event feed mirrors in deploy/examples/mirror.
 type consumer struct {
 	name    string
 	command []string
@@ -41,7 +41,7 @@ func (c *consumer) start(t *testing.T) {
 
 func (c *consumer) kill() { _, _ = c.process.Process.Kill(), c.process.Wait() }
 
-// startConsumers are the mirrors in each language that there is here.
+// startConsumers starts the Go mirror and, if Python is installed, the Python mirror.
 func startConsumers(t *testing.T, r dev.RegionManifest) []*consumer {
 	t.Helper()
 	dir := t.TempDir()
@@ -66,7 +66,7 @@ func startConsumers(t *testing.T, r dev.RegionManifest) []*consumer {
 	return all
 }
 
-// rows returns what a mirror has, as listed does.
+// rows returns the contents of the mirror in the same form as listRows.
 func (c *consumer) rows() map[string]string {
 	var mirror struct {
 		Rows map[string]api.Event `json:"rows"`
@@ -96,7 +96,7 @@ func (c *consumer) rows() map[string]string {
 	return rows
 }
 
-// listRows returns what the lists of a region's API say, by the rows of a mirror.
+// listRows reads a region's data from the list endpoints of its API, keyed like the rows of a mirror.
 func listRows(t *testing.T, r dev.RegionManifest) map[string]string {
 	t.Helper()
 	rows := make(map[string]string)
@@ -142,7 +142,7 @@ func listRows(t *testing.T, r dev.RegionManifest) map[string]string {
 	return rows
 }
 
-// forEachPage reads a list to its end.
+// forEachPage calls visit for each page of a list.
 func forEachPage[Page any](t *testing.T, r dev.RegionManifest, path string, visit func(Page)) {
 	t.Helper()
 	for token := "first"; token != ""; {
@@ -165,7 +165,7 @@ func forEachPage[Page any](t *testing.T, r dev.RegionManifest, path string, visi
 	}
 }
 
-// awaitRows waits until a mirror has what the lists say.
+// awaitRows waits until the rows of the mirror equal want.
 func (c *consumer) awaitRows(t *testing.T, after string, want map[string]string) {
 	t.Helper()
 	for deadline := time.Now().Add(60 * time.Second); ; time.Sleep(50 * time.Millisecond) {
@@ -184,7 +184,8 @@ func (c *consumer) awaitRows(t *testing.T, after string, want map[string]string)
 	}
 }
 
-// TestMirrors_convergeWithAPI: the consumers of the examples know what the API's lists say, whatever happens to people and to them.
+// The example mirrors converge on the data that the API lists, even if users change while the mirrors are down or
+// events expire before the mirrors read them.
 func TestMirrors_convergeWithAPI(t *testing.T) {
 	us := laptop.Regions[0]
 	acme := us.Organizations[0]
@@ -198,7 +199,7 @@ func TestMirrors_convergeWithAPI(t *testing.T) {
 	}
 	awaitAll("the start")
 
-	ids, domain := make(map[string]string), fmt.Sprintf("@%d.example", time.Now().UnixNano()) // new people each time that the test runs
+	ids, domain := make(map[string]string), fmt.Sprintf("@%d.example", time.Now().UnixNano()) // unique, so that the test can be repeated
 	provision := func(names ...string) {
 		t.Helper()
 		for _, name := range names {
@@ -238,7 +239,7 @@ func TestMirrors_convergeWithAPI(t *testing.T) {
 	for _, c := range all {
 		c.kill()
 	}
-	for i := range 150 { // more than is kept of an organization's events
+	for i := range 150 { // exceeds the amount of event data that is retained per organization
 		callSCIM(t, acme, http.MethodPatch, "/Users/"+ids["third"], map[string]any{
 			"schemas":    []string{"urn:ietf:params:scim:api:messages:2.0:PatchOp"},
 			"Operations": []map[string]any{{"op": "replace", "path": "title", "value": fmt.Sprint(i, strings.Repeat("x", 60_000))}},
@@ -255,7 +256,7 @@ func TestMirrors_convergeWithAPI(t *testing.T) {
 	awaitAll("they were away for too long")
 }
 
-// cursor is where a mirror goes on.
+// cursor returns the position in the feed from which the mirror resumes.
 func (c *consumer) cursor(t *testing.T) string {
 	t.Helper()
 	var mirror struct{ Next string }
@@ -269,11 +270,11 @@ func (c *consumer) cursor(t *testing.T) string {
 	return mirror.Next
 }
 
-// The receiver of the examples takes what is signed with its secret, and nothing else.
+// The example webhook receiver accepts only requests that are signed with its secret.
 func TestWebhook_exampleReceiverVerifiesSignatures(t *testing.T) {
 	python, err := exec.LookPath("python3")
 	if err != nil {
-		return // as the mirror in Python
+		return // Python is optional, as it is for the mirror test
 	}
 	us := laptop.Regions[0]
 	free, err := port.Free(1)
@@ -295,7 +296,7 @@ func TestWebhook_exampleReceiverVerifiesSignatures(t *testing.T) {
 	}
 	deadline := time.Now().Add(60 * time.Second)
 	for delivery := deliver(); delivery.Status != http.StatusNoContent; delivery = deliver() {
-		if delivery.Status != 0 || time.Now().After(deadline) { // 0: it does not listen yet
+		if delivery.Status != 0 || time.Now().After(deadline) { // status 0 means that the receiver is not listening yet
 			t.Fatalf("a test is answered %+v", delivery)
 		}
 		time.Sleep(time.Second)

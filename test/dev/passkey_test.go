@@ -21,7 +21,7 @@ import (
 	"domicile/test/region"
 )
 
-// addAuthenticator gives a browser a platform authenticator whose owner always agrees.
+// addAuthenticator adds a virtual platform authenticator to the browser. User verification always succeeds.
 func addAuthenticator(t *testing.T, browser context.Context) {
 	t.Helper()
 	step(t, browser, "add an authenticator", func(ctx context.Context, tab *chromedp.Target) (chromedp.Void, error) {
@@ -38,7 +38,7 @@ func addAuthenticator(t *testing.T, browser context.Context) {
 	})
 }
 
-// callAsOperator calls the API of a region as its operator.
+// callAsOperator calls the API of a region with the operator token.
 func callAsOperator(t *testing.T, r dev.RegionManifest, method, path string, body, out any) {
 	t.Helper()
 	if err := (region.API{Client: client, Base: r.URL + "/api/v1", Token: r.OperatorToken}).Do(t.Context(), method, path, body, out); err != nil {
@@ -46,7 +46,8 @@ func callAsOperator(t *testing.T, r dev.RegionManifest, method, path string, bod
 	}
 }
 
-// awaitEmail waits for the newest letter to an address that the pattern matches, and returns what it found.
+// awaitEmail waits for an email to the given address whose body matches pattern, and returns the first submatch from
+// the newest such email.
 func awaitEmail(t *testing.T, to string, pattern *regexp.Regexp) string {
 	t.Helper()
 	deadline := time.Now().Add(20 * time.Second)
@@ -77,7 +78,7 @@ var (
 
 const addPasskey = `form[data-passkey="create"] button`
 
-// enrollPasskey follows a mailed link and adds a passkey.
+// enrollPasskey opens an enrollment link and adds a passkey.
 func enrollPasskey(t *testing.T, browser context.Context, link string) {
 	t.Helper()
 	step(t, browser, "follow the link", chromedp.Navigate(link))
@@ -95,12 +96,12 @@ func signInWithPasskey(t *testing.T, browser context.Context, page string) {
 	step(t, browser, "use the passkey", chromedp.Click(button))
 }
 
-// The root user and a break-glass address set up by mail what they sign in with, and sign in: the root user by a passkey, the
-// break-glass address by a passkey and a mailed code, to the settings of sign-in only.
+// The root user and a break-glass account enroll passkeys through emailed links and sign in. The root user needs only
+// the passkey. The break-glass account also needs an emailed code, and can access only the sign-in settings.
 func TestBrowser_enrollsAndSignsInWithPasskeys(t *testing.T) {
 	eu := laptop.Regions[1]
 	home := homeURL(eu)
-	slug := "keys-" + strings.ToLower(rand.Text()[:8]) // another one whenever the test is repeated
+	slug := "keys-" + strings.ToLower(rand.Text()[:8]) // unique, so that the test can be repeated
 	domain := slug + ".example"
 	rootEmail, breakGlassEmail := "root@"+domain, "spare@"+domain
 	var org struct {

@@ -13,7 +13,8 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// Somebody whom the provider knows and the organization never provisioned is turned away kindly, and finds the way back.
+// A user who exists at the identity provider but was never provisioned sees a helpful error page that links back to the
+// sign-in page.
 func TestBrowser_rejectsUnprovisionedUser(t *testing.T) {
 	us := laptop.Regions[0]
 	browser := newBrowser(t)
@@ -24,8 +25,8 @@ func TestBrowser_rejectsUnprovisionedUser(t *testing.T) {
 	awaitText(t, browser, us.LoginURL, "Work e-mail")
 }
 
-// The provider answers with an error: the page says which of the two sides has to act, shows nothing of what came, and its
-// button leads to the provider again.
+// If the identity provider returns an error, the page explains who has to act and does not repeat the error
+// description. Its button restarts the sign-in at the identity provider.
 func TestBrowser_explainsIdentityProviderError(t *testing.T) {
 	us := laptop.Regions[0]
 	tests := []struct{ code, text string }{
@@ -51,8 +52,9 @@ func TestBrowser_explainsIdentityProviderError(t *testing.T) {
 	}
 }
 
-// A person is at the provider for longer than the sign-in transaction's cookie lives, or comes back to it the next day: the callback
-// brings nothing that it belongs to. A new attempt begins by itself, and the provider knows the person by now.
+// If a user stays at the identity provider until the cookie of the sign-in transaction has expired, the callback
+// matches no transaction. A new sign-in then starts automatically, and succeeds because the user now has a session at
+// the identity provider.
 func TestBrowser_restartsExpiredSignIn(t *testing.T) {
 	us := laptop.Regions[0]
 	browser := newBrowser(t)
@@ -65,8 +67,8 @@ func TestBrowser_restartsExpiredSignIn(t *testing.T) {
 	awaitText(t, browser, homeURL(us)+"/", "Ada Byron")
 }
 
-// A callback comes again after it succeeded, as it was, or by "back" to the provider, which answers once more: the person goes on
-// to where the sign-in led.
+// A successful callback can be repeated, either with the same URL or by navigating back to the identity provider, which
+// sends a new response. In both cases the user ends up at the original destination of the sign-in.
 func TestBrowser_handlesReplayedCallback(t *testing.T) {
 	us := laptop.Regions[0]
 	browser := newBrowser(t)
@@ -78,19 +80,19 @@ func TestBrowser_handlesReplayedCallback(t *testing.T) {
 		t.Fatalf("the browser came to callbacks %q", seen)
 	}
 
-	// The page before is the provider's, which knows the browser by now and sends it on with another code.
+	// The previous page belongs to the identity provider, which now has a session and redirects back with a new code.
 	step(t, browser, "go back", chromedp.NavigateBack())
 	awaitText(t, browser, homeURL(us)+"/", "Ada Byron")
 	step(t, browser, "the first callback again", chromedp.Navigate(seen[0]))
 	awaitText(t, browser, homeURL(us)+"/", "Ada Byron")
 
-	// A browser that took no part is asked who it is.
+	// A different browser has to authenticate.
 	other := newBrowser(t)
 	step(t, other, "the callback elsewhere", chromedp.Navigate(seen[0]))
 	awaitText(t, other, laptop.IdP.Issuer, "Demo identity provider")
 }
 
-// deleteCookies deletes the cookies of a page whose names begin so, and tells how many.
+// deleteCookies deletes the cookies of a page whose names start with prefix, and returns how many it deleted.
 func deleteCookies(t *testing.T, browser context.Context, page, prefix string) (n int) {
 	t.Helper()
 	step(t, browser, "lose cookies", chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {
@@ -112,7 +114,8 @@ func deleteCookies(t *testing.T, browser context.Context, page, prefix string) (
 	return n
 }
 
-// recordRequests notes the addresses with a prefix that a browser asks for from now on.
+// recordRequests starts recording the browser's requests for URLs that start with prefix. The returned function lists
+// the URLs recorded so far.
 func recordRequests(t *testing.T, browser context.Context, prefix string) func() []string {
 	t.Helper()
 	var mu sync.Mutex

@@ -13,7 +13,7 @@ import (
 	"domicile/test/region"
 )
 
-// runCLI runs a command against the us region and reads what it prints as JSON.
+// runCLI runs a domicile command against the us region and, unless result is nil, decodes its JSON output into result.
 func runCLI(t *testing.T, result any, args ...string) {
 	t.Helper()
 	args = append(args, "--dev", laptop.dir, "--region", "us", "-o", "json")
@@ -26,8 +26,9 @@ func runCLI(t *testing.T, result any, args ...string) {
 	}
 }
 
-// The way of the README from a request to a sign-in, with the demo's spare client and its DNS. The browser begins at the API's
-// address, which leads to the sign-in page's, and comes back with a form of the provider's page, to which it adds no cookie.
+// This test follows the README from a connection request to a sign-in, using the demo's spare client and DNS server.
+// The browser starts at the API host, which redirects to the sign-in host. It returns from the identity provider with a
+// form POST, which carries no cookies.
 func TestBrowser_connectionRequestEnablesSignIn(t *testing.T) {
 	us, spare := laptop.Regions[0], laptop.IdP.Spare
 	var request struct {
@@ -65,7 +66,7 @@ func TestBrowser_connectionRequestEnablesSignIn(t *testing.T) {
 	authenticate(t, browser, demoUser(t, grace))
 	awaitText(t, browser, homeURL(us)+"/", "Grace Brewster")
 
-	// The spare client is somebody else's for the next test run.
+	// Release the spare client for the next test.
 	runCLI(t, nil, "request", "disable", "acme", request.ID)
 	var connections []struct {
 		ID     string `json:"id"`
@@ -81,7 +82,7 @@ func TestBrowser_connectionRequestEnablesSignIn(t *testing.T) {
 	runCLI(t, nil, "domain", "delete", "acme", spare.Domain)
 }
 
-// publishTXTRecord puts a TXT record into the demo's DNS until the test ends.
+// publishTXTRecord adds a TXT record to the demo's DNS server until the test ends.
 func publishTXTRecord(t *testing.T, name, value string) {
 	t.Helper()
 	set := func(ctx context.Context, value string) {

@@ -17,7 +17,7 @@ import (
 	"domicile/test/region"
 )
 
-// A person types an address, picks the other region, and signs in there: the address comes along.
+// A user enters an email address, switches to the other region, and signs in there without entering the address again.
 func TestBrowser_regionSwitchKeepsEmail(t *testing.T) {
 	us, eu := laptop.Regions[0], laptop.Regions[1]
 	browser := newBrowser(t)
@@ -33,7 +33,8 @@ func TestBrowser_regionSwitchKeepsEmail(t *testing.T) {
 	awaitText(t, browser, homeURL(us)+"/", "Ada Byron")
 	screenshot(t, browser, "home")
 
-	// The organization's own link needs no address; the provider knows the browser by now.
+	// The organization's sign-in link does not ask for an email address, and the browser already has a session at the
+	// identity provider.
 	link := us.LoginURL + "/" + us.Organizations[0].Slug
 	step(t, browser, "open the organization's link", chromedp.Navigate(link))
 	awaitText(t, browser, link, "Sign in to Acme")
@@ -42,7 +43,8 @@ func TestBrowser_regionSwitchKeepsEmail(t *testing.T) {
 	awaitText(t, browser, homeURL(us)+"/", "Ada Byron")
 }
 
-// The page of the person's own region says nothing else to an address of another region than to one of nowhere, and leads on.
+// The sign-in page responds to an email address from another region exactly as it does to an unknown one, and lets the
+// user switch regions.
 func TestBrowser_wrongRegionRevealsNothing(t *testing.T) {
 	us, eu := laptop.Regions[0], laptop.Regions[1]
 	browser := newBrowser(t)
@@ -68,8 +70,8 @@ func TestBrowser_wrongRegionRevealsNothing(t *testing.T) {
 	awaitText(t, browser, homeURL(eu)+"/", "Emmy Amalie")
 }
 
-// A person is deactivated while the page is open: the next click finds nobody signed in, and signing in again is refused
-// kindly until the organization assigns the person again.
+// A user who is deactivated while a page is open is signed out on the next request. Signing in again shows an error
+// page until the user is reactivated.
 func TestBrowser_deactivationEndsOpenSession(t *testing.T) {
 	us := laptop.Regions[0]
 	o := us.Organizations[0]
@@ -86,9 +88,9 @@ func TestBrowser_deactivationEndsOpenSession(t *testing.T) {
 	awaitText(t, browser, homeURL(us)+"/", "Alan Mathison")
 }
 
-// A sign-in is begun at node 1 and finished at node 3. The balancer would choose as it likes, so the browser goes through one of
-// the test's own: it takes what is for the region's address to node 3 if it is a callback, and to node 1 otherwise. Each node's
-// own counters say who did what.
+// A sign-in starts on node 1 and finishes on node 3. The load balancer would pick arbitrary nodes, so the test uses its
+// own proxy, which sends callbacks to node 3 and all other requests for the region to node 1. The metrics of each node
+// show which part it handled.
 func TestBrowser_startsAtOneNodeAndFinishesAtAnother(t *testing.T) {
 	eu := laptop.Regions[1]
 	first, third := eu.Nodes[0], eu.Nodes[2]
@@ -103,7 +105,7 @@ func TestBrowser_startsAtOneNodeAndFinishesAtAnother(t *testing.T) {
 			r.Out.URL.Host = strings.TrimPrefix(first.URL, "http://")
 		}
 		r.Out.Host = r.In.Host
-	}, ErrorLog: log.New(io.Discard, "", 0)}) // of the browser's own messages, which lead nowhere
+	}, ErrorLog: log.New(io.Discard, "", 0)}) // discard errors from the browser's background requests
 	t.Cleanup(proxy.Close)
 
 	browser := newBrowser(t, chromedp.ProxyServer(proxy.URL), chromedp.Flag("proxy-bypass-list", "<-loopback>"))
@@ -118,7 +120,7 @@ func TestBrowser_startsAtOneNodeAndFinishesAtAnother(t *testing.T) {
 	}
 }
 
-// readCounter reads one series of a node's metrics, 0 where there is none yet.
+// readCounter returns the value of a series from a node's metrics, or 0 if the series does not exist yet.
 func readCounter(t *testing.T, n dev.NodeManifest, series string) float64 {
 	t.Helper()
 	_, raw, err := region.Call(t.Context(), client, http.MethodGet, n.Ops+"/metrics", "", "", nil)
@@ -137,7 +139,7 @@ func readCounter(t *testing.T, n dev.NodeManifest, series string) float64 {
 	return 0
 }
 
-// The leader dies between the start of a sign-in and its callback.
+// The leader is killed between the start of a sign-in and its callback.
 func TestBrowser_signInSurvivesLeaderFailure(t *testing.T) {
 	eu := laptop.Regions[1]
 	browser := newBrowser(t)

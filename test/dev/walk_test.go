@@ -19,17 +19,18 @@ import (
 	"domicile/internal/ui"
 )
 
-// pageInfo is what a browser finds on a page.
+// pageInfo is the result of running pageInfoScript on a page.
 type pageInfo struct {
 	Status int      `json:"status"`
-	Width  int      `json:"wide"`  // how far the page reaches, in pixels
-	Texts  []string `json:"texts"` // each piece, but for what people and programs are called
+	Width  int      `json:"wide"`  // scroll width in pixels
+	Texts  []string `json:"texts"` // all text except code and the names of users and applications
 	Loaded []string `json:"loaded"`
 	Bytes  int      `json:"bytes"`
-	Menu   []string `json:"menu"` // or what the page of somebody without one leads to
+	Menu   []string `json:"menu"` // menu links, or the links on the page of a user who has no menu
 }
 
-// What updates by itself asks for the page again, which counts once. The icon comes when the browser likes, and does not count.
+// pageInfoScript collects a pageInfo. A page with live updates requests itself repeatedly, but is counted only once.
+// The favicon is not counted, because the browser loads it at unpredictable times.
 const pageInfoScript = `(() => {
 	const texts = [...document.querySelectorAll("[aria-label], [placeholder]")].flatMap((e) => [e.ariaLabel, e.placeholder]);
 	const walker = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
@@ -43,7 +44,7 @@ const pageInfoScript = `(() => {
 	};
 })()`
 
-// setLanguage tells pages which language the person reads.
+// setLanguage sets the browser's Accept-Language header.
 func setLanguage(language string) chromedp.Action[chromedp.Void] {
 	return chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {
 		_, err := cdp.Call(ctx, tab, emulation.SetUserAgentOverride, emulation.SetUserAgentOverrideParams{
@@ -53,7 +54,8 @@ func setLanguage(language string) chromedp.Action[chromedp.Void] {
 	})
 }
 
-// recordConsoleErrors collects the errors of a browser's console.
+// recordConsoleErrors starts recording the errors in the browser's console. The returned function lists the errors
+// since its last call.
 func recordConsoleErrors(t *testing.T, browser context.Context) func() []string {
 	t.Helper()
 	var mu sync.Mutex
@@ -80,7 +82,7 @@ func recordConsoleErrors(t *testing.T, browser context.Context) func() []string 
 	}
 }
 
-// signInByEmail signs somebody in with a mailed code, and goes on to the console.
+// signInByEmail signs a user in with an emailed code and opens the console.
 func signInByEmail(t *testing.T, browser context.Context, r dev.RegionManifest, email string) {
 	t.Helper()
 	step(t, browser, "open the entrance", chromedp.Navigate(r.LoginURL+"/local?return_to=/console"), chromedp.SetValue(inputEmail, email))
@@ -89,12 +91,12 @@ func signInByEmail(t *testing.T, browser context.Context, r dev.RegionManifest, 
 	clickAndWait(t, browser, "type the code", "main form button")
 }
 
-// Everybody opens each page of their menu, in German, in the dark and on a phone: it is there, fits, is translated, is small, and
-// asks nobody else for anything.
+// Each role opens every page in its menu, in German and in dark mode on a phone. Every page must load, fit the screen,
+// be translated, be small, and make no requests to other hosts.
 func TestBrowser_rendersEveryMenuPage(t *testing.T) {
 	us := laptop.Regions[0]
 	acme := "/organizations/" + us.Organizations[0].ID
-	suffix := "@" + strings.ToLower(rand.Text()[:8]) + ".example" // others whenever the test is repeated
+	suffix := "@" + strings.ToLower(rand.Text()[:8]) + ".example" // unique, so that the test can be repeated
 	var created []string
 	defer func() {
 		for _, path := range created {
@@ -125,8 +127,8 @@ func TestBrowser_rendersEveryMenuPage(t *testing.T) {
 	first := newBrowser(t)
 	step(t, first, "open the browser", chromedp.Navigate("about:blank"))
 	for _, viewer := range []struct {
-		role, link string // without a link, they sign in by mail
-		minPages   int    // pages
+		role, link string // if link is empty, the user signs in by email
+		minPages   int
 	}{
 		{"owner", "", 15}, {"administrator", "", 5}, {"leader", "", 3}, {"member", "", 2}, {"guest", guest.URL, 3}, {"operator", operator.URL, 7},
 	} {
@@ -135,7 +137,7 @@ func TestBrowser_rendersEveryMenuPage(t *testing.T) {
 			signInByEmail(t, browser, us, viewer.role+suffix)
 		} else {
 			step(t, browser, "open the link", chromedp.Navigate(viewer.link))
-			if viewer.role == "operator" { // a guest comes in at once
+			if viewer.role == "operator" { // a setup link needs no confirmation
 				clickAndWait(t, browser, "open the console", "main form button")
 			}
 		}
@@ -144,7 +146,7 @@ func TestBrowser_rendersEveryMenuPage(t *testing.T) {
 	}
 }
 
-// checkMenuPages opens the pages of the menu that is open, and those that people have for themselves.
+// checkMenuPages opens and checks every page in the current menu, as well as the user's personal pages.
 func checkMenuPages(t *testing.T, browser context.Context, role, home string, minPages int) {
 	t.Helper()
 	german := ui.New().LanguageFor("de", "")
@@ -158,7 +160,7 @@ func checkMenuPages(t *testing.T, browser context.Context, role, home string, mi
 	if role != "guest" && role != "operator" {
 		pages = append(pages, home+"/", home+"/account")
 	}
-	pages = slices.DeleteFunc(pages, func(page string) bool { return !strings.HasPrefix(page, home+"/") }) // applications have their own
+	pages = slices.DeleteFunc(pages, func(page string) bool { return !strings.HasPrefix(page, home+"/") }) // skip links to applications
 	if len(pages) < minPages {
 		t.Errorf("%s has only the pages %v", role, pages)
 	}

@@ -14,7 +14,8 @@ import (
 	"domicile/test/region"
 )
 
-// getWithCookies sends a GET with cookies to a node, and returns the answer without its body.
+// getWithCookies sends a GET request to a node and returns the response with its body closed. If the request fails, it
+// reports a test error and returns nil.
 func (f *fixture) getWithCookies(t *testing.T, node *region.Node, path string, cookies []*http.Cookie) *http.Response {
 	t.Helper()
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, node.URL+path, nil)
@@ -33,7 +34,7 @@ func (f *fixture) getWithCookies(t *testing.T, node *region.Node, path string, c
 	return resp
 }
 
-// cookiesOf returns the browser's cookies for the region whose names begin with this.
+// cookiesOf returns the browser's cookies for the region whose names start with prefix.
 func (f *fixture) cookiesOf(t *testing.T, browser *oidctest.Browser, prefix string) []*http.Cookie {
 	t.Helper()
 	origin, err := url.Parse(f.Nodes[0].URL)
@@ -52,8 +53,8 @@ func (f *fixture) cookiesOf(t *testing.T, browser *oidctest.Browser, prefix stri
 	return cookies
 }
 
-// A callback comes several times to two nodes at once. The provider takes the code as often as it comes, so that the ledger
-// alone stands in the way.
+// The same callback is sent to two nodes several times concurrently. The identity provider accepts the code repeatedly,
+// so only the ledger can prevent the replay.
 func TestAttack20_callbackOnTwoNodesAtOnce(t *testing.T) {
 	r := startRegion(t, nil)
 	ada := newIdPUser("ada", "Ada Byron")
@@ -85,7 +86,7 @@ func TestAttack20_callbackOnTwoNodesAtOnce(t *testing.T) {
 			case resp == nil:
 			case strings.Contains(strings.Join(resp.Header.Values("Set-Cookie"), "\n"), "domicile_session="):
 				succeeded++
-			case resp.StatusCode != http.StatusSeeOther && resp.StatusCode != http.StatusBadRequest: // it begins anew, or says why not
+			case resp.StatusCode != http.StatusSeeOther && resp.StatusCode != http.StatusBadRequest: // a replay restarts the sign-in or shows an error
 				t.Errorf("a replay is answered %d with %q", resp.StatusCode, resp.Header.Values("Set-Cookie"))
 			}
 		}
@@ -101,7 +102,7 @@ func TestAttack20_callbackOnTwoNodesAtOnce(t *testing.T) {
 	}
 }
 
-// 100 clients ask all the time, on all nodes, who is signed in; then the person is deactivated.
+// A user is deactivated while 100 clients continuously request the user's session from all nodes.
 func TestAttack36_deactivationUnderLoad(t *testing.T) {
 	r := startRegion(t, nil)
 	ada := newIdPUser("ada", "Ada Byron")
@@ -116,7 +117,7 @@ func TestAttack36_deactivationUnderLoad(t *testing.T) {
 	var (
 		clients            sync.WaitGroup
 		stop               atomic.Bool
-		acknowledged, last atomic.Int64 // unix nanoseconds; last began the latest request that succeeded
+		acknowledged, last atomic.Int64 // Unix nanoseconds; last is the start of the latest successful request
 		served, rejected   atomic.Int64
 	)
 	for i := range 100 {
@@ -157,9 +158,9 @@ func TestAttack36_deactivationUnderLoad(t *testing.T) {
 		served.Load(), rejected.Load(), time.Duration(last.Load()-acknowledged.Load()))
 }
 
-// A node sleeps while a person is deactivated, and when it wakes up the rest of the region does not answer: it knows of a
-// session that has ended. It may believe in it for as long as the bound says, and not longer; and of somebody else, who is
-// still signed in, it never says that they are not.
+// A node is paused while a user is deactivated, and the rest of the region is unreachable when it resumes, so it still
+// holds a session that has ended. The node may accept that session until the cutoff, but no longer. It must never
+// respond with 401 to another user who is still signed in.
 func TestAttack37_pausedNode(t *testing.T) {
 	r := startRegion(t, nil)
 	ada, bob := newIdPUser("ada", "Ada Byron"), newIdPUser("bob", "Bob")

@@ -17,13 +17,13 @@ import (
 	"domicile/test/region"
 )
 
-// runCLI runs a client command against a node.
+// runCLI runs a client command against a node with the operator token.
 func runCLI(t *testing.T, r *region.Region, node *region.Node, args ...string) error {
 	t.Helper()
 	return region.Run(t.Context(), binary, append(args, "--url", node.URL, "--token-file", r.OperatorTokenFile())...)
 }
 
-// awaitDigest returns the seq and digest on which all nodes agree.
+// awaitDigest waits until all nodes agree on a seq and a digest, and returns them.
 func awaitDigest(t *testing.T, r *region.Region) (seq uint64, digest string) {
 	t.Helper()
 	var bodies []string
@@ -44,8 +44,8 @@ func awaitDigest(t *testing.T, r *region.Region) (seq uint64, digest string) {
 	return resp.Seq, resp.Digest
 }
 
-// awaitStableDigest is digest once the region has written nothing of its own accord for two seconds: signing keys, what the provider
-// says of itself, uses of sessions.
+// awaitStableDigest is like awaitDigest, but also waits until the region has written nothing for two seconds.
+// Background writes include signing keys, identity provider metadata, and session activity.
 func awaitStableDigest(t *testing.T, r *region.Region) (seq uint64, text string) {
 	t.Helper()
 	since := time.Now()
@@ -81,7 +81,7 @@ func countVoters(t *testing.T, r *region.Region, node *region.Node) int {
 	return n
 }
 
-// A region backs up by itself as soon as it is there, whichever node leads, and once an hour.
+// A region takes a backup as soon as it starts and then once an hour, regardless of which node is the leader.
 func TestBackup_runsOnSchedule(t *testing.T) {
 	dir := t.TempDir()
 	r := startRegion(t, func(o *region.Options) {
@@ -118,8 +118,8 @@ func TestBackup_runsOnSchedule(t *testing.T) {
 	}
 }
 
-// All machines of a region are lost. One node is restored from a backup, the others join it with empty directories, and
-// everything is as it was: people, tokens, sessions.
+// All machines of a region are lost. One node is restored from a backup and the others join it with empty data
+// directories. Users, tokens and sessions are all preserved.
 func TestBackup_restoresLostRegion(t *testing.T) {
 	r := startRegion(t, nil)
 	ada := newIdPUser("ada-canary", "Ada Canary-Name")
@@ -168,7 +168,8 @@ func TestBackup_restoresLostRegion(t *testing.T) {
 	wantRestoreError("runs and holds data of this region")
 	destroy(r.Nodes[1])
 	destroy(r.Nodes[2])
-	// The other two start first, empty, and wait, although each expects to found a region of three.
+	// The other two nodes start first, with no data. They wait, although each is configured to bootstrap a region of
+	// three nodes.
 	for _, node := range r.Nodes[1:] {
 		if err := node.Start(); err != nil {
 			t.Fatal(err)
@@ -196,7 +197,7 @@ func TestBackup_restoresLostRegion(t *testing.T) {
 			t.Errorf("%s answers %d to a session from before", node.Name, status)
 		}
 	}
-	// It goes on as a region of three does: without the node that was restored.
+	// Like any three-node region, it tolerates the loss of one node, even the one that was restored.
 	if err := r.Nodes[0].Kill(); err != nil {
 		t.Fatal(err)
 	}
@@ -207,7 +208,8 @@ func TestBackup_restoresLostRegion(t *testing.T) {
 	}
 }
 
-// An operator watches, moves the leadership, removes a node, and lets it come back with an empty directory, through any node.
+// Through any node, an operator can list the members, transfer leadership, remove a node, and let it rejoin with an
+// empty data directory.
 func TestMembers_transferRemoveAndRejoin(t *testing.T) {
 	r := startRegion(t, nil)
 	f := newFixture(t, r)
@@ -260,7 +262,7 @@ func TestMembers_transferRemoveAndRejoin(t *testing.T) {
 	}
 }
 
-// The API streams a backup whose name says what it is; a command reads it without the region.
+// The API streams a backup with a descriptive file name, and the CLI verifies the backup while the region is down.
 func TestBackup_verifiesOffline(t *testing.T) {
 	r := startRegion(t, nil)
 	newFixture(t, r)

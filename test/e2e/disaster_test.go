@@ -55,7 +55,7 @@ func (r bucketRegion) wantError(err error, want string) {
 	}
 }
 
-// backups returns the keys of the backups, the oldest first.
+// backups returns the object keys of the backups, oldest first.
 func (r bucketRegion) backups() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(r.bucket.Objects())), func(key string) bool { return path.Ext(key) != ".backup" })
 }
@@ -70,7 +70,7 @@ func (r bucketRegion) wantUnchanged(before map[string][]byte) {
 	}
 }
 
-// awaitMetric waits until the leader has a sample.
+// awaitMetric waits until a line of the leader's metrics matches the regular expression sample.
 func (r bucketRegion) awaitMetric(sample string) {
 	r.t.Helper()
 	pattern := regexp.MustCompile(`(?m)^` + sample + `$`)
@@ -80,7 +80,8 @@ func (r bucketRegion) awaitMetric(sample string) {
 	})
 }
 
-// restart makes a new leader, which looks at the bucket at once. The last node gets a new disk.
+// restart restarts all nodes, so that a new leader checks the bucket immediately. The last node starts with an empty
+// disk.
 func (r bucketRegion) restart() {
 	r.t.Helper()
 	r.must(errors.Join(r.Close(), os.RemoveAll(r.Nodes[2].Data())))
@@ -89,7 +90,7 @@ func (r bucketRegion) restart() {
 
 const backupVerifiedMetric = `domicile_backup_proven_timestamp_seconds\S* 1\.\d+e\+09`
 
-// The last node has the wrong key, so it cannot see the backups and would bootstrap.
+// The last node has the wrong access key, so it cannot see the backups and would bootstrap a new region.
 func TestDisaster_restoresFromBucketAsDocumented(t *testing.T) {
 	t.Parallel()
 	r := startBucketRegion(t, func(n int, c *config.Config) {
@@ -133,7 +134,7 @@ func TestDisaster_emptyRegionNeverHarmsTheBackups(t *testing.T) {
 	t.Parallel()
 	r := startBucketRegion(t, func(int, *config.Config) {})
 	r.awaitMetric(backupVerifiedMetric)
-	const old = "us-20200101T000000Z.backup" // Any retention would delete it.
+	const old = "us-20200101T000000Z.backup" // old enough for any retention policy to delete it
 	r.bucket.Denied.Store(true)
 	r.bucket.Rename(r.backups()[0], "us/"+old)
 	before := r.bucket.Objects()

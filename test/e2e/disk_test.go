@@ -17,8 +17,8 @@ import (
 	"domicile/test/region"
 )
 
-// A leader's disk fails to sync what it has written. The process ends before anybody hears of it, the others go on, and
-// everything that was acknowledged is on every node, the restarted one included.
+// The leader's disk fails to sync a write. The process exits before the write is acknowledged, and the other nodes
+// continue. Every acknowledged write is on every node, including the restarted one.
 func TestDisk_failedSyncStopsNode(t *testing.T) {
 	r := startRegion(t, nil)
 	f := newFixture(t, r)
@@ -43,7 +43,7 @@ func TestDisk_failedSyncStopsNode(t *testing.T) {
 				node := r.Nodes[(i+n)%3]
 				status, raw, err := region.Call(t.Context(), client, http.MethodPost, f.org.SCIM(node)+"/Users", f.org.Token, "application/scim+json", body)
 				if err != nil || status != http.StatusCreated {
-					continue // the struck node's own clients may lose their connection
+					continue // clients of the failing node may lose their connection
 				}
 				mu.Lock()
 				ids = append(ids, regexp.MustCompile(`"id":"([^"]+)"`).FindStringSubmatch(string(raw))[1])
@@ -76,7 +76,7 @@ func TestDisk_failedSyncStopsNode(t *testing.T) {
 	awaitDigest(t, r)
 }
 
-// The gauges of the log's free list say what bbolt says.
+// The gauges for the free list of the Raft log report the statistics of bbolt.
 func TestMetrics_reportRaftLogFreeList(t *testing.T) {
 	r := startRegion(t, func(o *region.Options) { o.Size = 1 })
 	for _, name := range []string{"domicile_raft_boltdb_freelist_bytes", "domicile_raft_boltdb_free_page_bytes", "domicile_storage_log_free_page_bytes"} {
@@ -85,8 +85,8 @@ func TestMetrics_reportRaftLogFreeList(t *testing.T) {
 	}
 }
 
-// Two of three disks are lost for good. The region is founded again from the third, with everything that it had received,
-// writes go on, and the others join with empty directories.
+// Two of three disks are permanently lost. The region is restored from the third disk with everything that the node had
+// received. Writes continue, and the other nodes join with empty data directories.
 func TestRestore_fromTheLastDisk(t *testing.T) {
 	r := startRegion(t, nil)
 	ada := newIdPUser("ada", "Ada")
@@ -137,7 +137,7 @@ func TestRestore_fromTheLastDisk(t *testing.T) {
 		t.Fatal(err)
 	}
 	eventually(t, "all have a vote again", func() bool { return countVoters(t, r, survivor) == 3 })
-	if err := survivor.Kill(); err != nil { // the others have it all
+	if err := survivor.Kill(); err != nil { // the other nodes must have all the data by now
 		t.Fatal(err)
 	}
 	ids = append(ids, f.provision(t, r.Nodes[0], newIdPUser("after", "After")))

@@ -19,7 +19,8 @@ import (
 	"domicile/test/region"
 )
 
-// rewriteLog replaces a text in the log of a stopped node, which then applies other entries than its peers.
+// rewriteLog replaces a string in the Raft log of a stopped node, so that the node applies different entries than its
+// peers.
 func rewriteLog(t *testing.T, r *region.Region, node *region.Node, old, replacement string) {
 	t.Helper()
 	check := func(err error) {
@@ -52,7 +53,7 @@ func rewriteLog(t *testing.T, r *region.Region, node *region.Node, old, replacem
 	t.Fatalf("the log of %s does not contain %q", node.Name, old)
 }
 
-// All three nodes differ. The operator follows the manual: keep one, and replace the others.
+// All three nodes have diverged. Following the manual, the operator keeps one node and replaces the others.
 func TestDivergence_operatorKeepsOneNodeAsDocumented(t *testing.T) {
 	t.Parallel()
 	ctx, r := t.Context(), startRegion(t, nil)

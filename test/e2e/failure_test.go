@@ -15,7 +15,8 @@ import (
 	"domicile/test/region"
 )
 
-// What was written through any node is read on every node at once, and outlives the leader and a restart of all nodes.
+// A write through any node is immediately visible on every node, and survives the loss of the leader and a restart of
+// all nodes.
 func TestWrites_surviveLeaderFailureAndRestart(t *testing.T) {
 	r := startRegion(t, nil)
 	f := newFixture(t, r)
@@ -43,7 +44,7 @@ func TestWrites_surviveLeaderFailureAndRestart(t *testing.T) {
 	}
 	for _, node := range r.Nodes {
 		if node != leader {
-			write(node) // waits out the election inside the node
+			write(node) // the node holds the request until the election is over
 		}
 	}
 	if err := r.Launch(t.Context(), leader); err != nil {
@@ -65,7 +66,7 @@ func TestWrites_surviveLeaderFailureAndRestart(t *testing.T) {
 	}
 }
 
-// A rolling restart by SIGTERM fails no request of clients that follow readiness.
+// During a rolling restart with SIGTERM, no request fails for clients that use only nodes that are ready.
 func TestSIGTERM_failsNoRequest(t *testing.T) {
 	r := startRegion(t, nil)
 	f := newFixture(t, r)
@@ -87,7 +88,8 @@ func TestSIGTERM_failsNoRequest(t *testing.T) {
 	clients.Wait()
 }
 
-// createUsersUntilDone creates and reads users one after the other at whichever node is ready, like a balancer would.
+// createUsersUntilDone creates users one at a time until ctx is canceled. Like a load balancer, it uses only nodes that
+// are ready.
 func createUsersUntilDone(ctx context.Context, t *testing.T, f *fixture, i int) {
 	client := region.NewClient()
 	for n := 0; ctx.Err() == nil; n++ {
@@ -108,7 +110,7 @@ func createUsersUntilDone(ctx context.Context, t *testing.T, f *fixture, i int) 
 	}
 }
 
-// Nodes that do not belong say so and stop: another region's certificate, another region's data directory.
+// A node with the data directory or certificate of another cluster logs the reason and does not join.
 func TestForeignNodes_areRejected(t *testing.T) {
 	us := startRegion(t, nil)
 	eu := startRegion(t, func(o *region.Options) { o.ID = "eu" })
@@ -133,7 +135,7 @@ func TestForeignNodes_areRejected(t *testing.T) {
 		stray, err := region.Prepare(t.Context(), region.Options{Binary: binary, Dir: t.TempDir(), ID: "us", Size: 1,
 			Configure: func(_ int, c *config.Config) {
 				c.Peer.BootstrapExpect = 0
-				c.Peer.Seeds = []string{eu.Nodes[0].Peer, us.Nodes[0].Peer} // another cluster of the same region, and another region
+				c.Peer.Seeds = []string{eu.Nodes[0].Peer, us.Nodes[0].Peer} // a different region, and a different cluster of the same region
 			}})
 		if err != nil {
 			t.Fatal(err)
@@ -173,7 +175,7 @@ func wantStartFailure(t *testing.T, node *region.Node, want string) {
 	}
 }
 
-// grep lists the files below dir that contain a text.
+// grep returns the paths of the files under dir that contain text.
 func grep(t *testing.T, dir, text string) []string {
 	t.Helper()
 	var found []string

@@ -18,7 +18,7 @@ import (
 	"domicile/test/region"
 )
 
-// mailbox is a mail server that keeps what it is given.
+// mailbox is a mail server that stores the emails it receives.
 type mailbox struct {
 	mailtest.Sink
 	address string
@@ -32,12 +32,13 @@ func newMailbox(t *testing.T) *mailbox {
 	}
 	m := &mailbox{address: listener.Addr().String()}
 	server := m.Server()
-	go func() { _ = server.Serve(listener) }() // ends with Close
+	go func() { _ = server.Serve(listener) }() // returns when the server is closed
 	t.Cleanup(func() { _ = server.Close() })
 	return m
 }
 
-// await waits for a new letter to an address that the pattern matches, and returns what it found.
+// await waits for an email to the given address whose body matches pattern, and returns the first submatch from the
+// newest such email.
 func (m *mailbox) await(t *testing.T, to string, pattern *regexp.Regexp) string {
 	t.Helper()
 	found := ""
@@ -52,21 +53,21 @@ func (m *mailbox) await(t *testing.T, to string, pattern *regexp.Regexp) string 
 	return found
 }
 
-// secretCollector uses a region as people do, and notes every secret that it comes across on the way.
+// A secretCollector exercises a region as its users would, and records every secret that it sees.
 type secretCollector struct {
 	*fixture
 	inbox    *mailbox
-	canaries map[string]string // by what it is
+	canaries map[string]string // secrets, keyed by description
 }
 
-// record keeps a secret; what is too short would be found by chance.
+// record stores a secret. It ignores short secrets, because they could appear in a file by chance.
 func (c *secretCollector) record(what, secret string) {
 	if len(secret) >= 8 {
 		c.canaries[fmt.Sprintf("%s (%d)", what, len(c.canaries))] = secret
 	}
 }
 
-// loginOrigin is the origin of the sign-in page: by its name, not its number.
+// loginOrigin returns the origin of the sign-in page, with a host name instead of an IP address.
 func (c *secretCollector) loginOrigin() string {
 	return strings.Replace(c.Nodes[0].URL, "127.0.0.1", "localhost", 1)
 }
@@ -92,7 +93,8 @@ func (c *secretCollector) recordQuery(address string) {
 	}
 }
 
-// signInAndRecord walks through a sign-in that another node finishes.
+// signInAndRecord signs a user in, sending the callback to the node finish, and records the secrets in the URLs and
+// cookies.
 func (c *secretCollector) signInAndRecord(t *testing.T, p oidctest.User, finish *region.Node, want int) *oidctest.Browser {
 	t.Helper()
 	host := strings.TrimPrefix(c.loginOrigin(), "http://")
@@ -117,7 +119,7 @@ func (c *secretCollector) signInAndRecord(t *testing.T, p oidctest.User, finish 
 	return browser
 }
 
-// requestPage sends a form, or asks for a page where there is none, and returns the answer with its body.
+// requestPage posts the form to path, or sends a GET request if form is nil. It returns the response and its body.
 func (c *secretCollector) requestPage(t *testing.T, browser *oidctest.Browser, path string, form url.Values) (*http.Response, string) {
 	t.Helper()
 	method := http.MethodGet
@@ -144,7 +146,7 @@ func (c *secretCollector) requestPage(t *testing.T, browser *oidctest.Browser, p
 	return resp, string(body)
 }
 
-// rotateClientSecret gives the connection a second secret.
+// rotateClientSecret adds a second client secret to the connection.
 func (c *secretCollector) rotateClientSecret(t *testing.T) {
 	t.Helper()
 	const rotated = "canary-rotated-secret-91aa3e"
@@ -163,10 +165,11 @@ func (c *secretCollector) rotateClientSecret(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.idp.SetClient(oidctest.Client{ID: "acme", Secret: rotated})
-	awaitDigest(t, c.Region) // a sign-in that began before would have to begin again
+	awaitDigest(t, c.Region) // wait for all nodes, because a sign-in that starts earlier would have to restart
 }
 
-// signInToApplication signs somebody in to an application of the operator's.
+// signInToApplication registers an application, signs the browser's user in to it, and rotates the application's
+// secret.
 func (c *secretCollector) signInToApplication(t *testing.T, browser *oidctest.Browser) {
 	t.Helper()
 	const callback = "https://shop.example/callback"
@@ -223,7 +226,7 @@ func (c *secretCollector) signInToApplication(t *testing.T, browser *oidctest.Br
 	c.record("application's rotated secret", app.Secret)
 }
 
-// signOut shows the provider's ID token, with which the browser is sent there.
+// signOut signs the user out and records the identity provider's ID token, which is part of the logout redirect.
 func (c *secretCollector) signOut(t *testing.T, browser *oidctest.Browser) {
 	t.Helper()
 	resp, _ := c.requestPage(t, browser, "/logout", url.Values{})
@@ -242,7 +245,8 @@ var (
 	emailCode           = regexp.MustCompile(`(?m)^ +(\d{4} \d{4})\s*$`)
 )
 
-// enrollPasskeys lets the root user and a break-glass address make passkeys and recovery codes, and sign in with them.
+// enrollPasskeys creates passkeys and recovery codes for the root user and a break-glass account, and signs in with
+// them.
 func (c *secretCollector) enrollPasskeys(t *testing.T) {
 	t.Helper()
 	const root, glass = "root-canary@acme.example", "glass-canary@acme.example"
@@ -273,7 +277,8 @@ func (c *secretCollector) enrollPasskeys(t *testing.T) {
 	}
 }
 
-// signInLocally signs in with a passkey, or where that is not enough with a recovery code and a mailed one.
+// signInLocally signs the root user in with a passkey, or a break-glass account with a recovery code and an emailed
+// code.
 func (c *secretCollector) signInLocally(t *testing.T, browser *oidctest.Browser, loginPath string, key *localtest.Authenticator, recovery, address string) *http.Response {
 	t.Helper()
 	if loginPath == "/login/local" {
@@ -289,7 +294,7 @@ func (c *secretCollector) signInLocally(t *testing.T, browser *oidctest.Browser,
 	return resp
 }
 
-// fetchPasskeyOptions opens a page that asks for a passkey, and returns what it lets the browser ask for.
+// fetchPasskeyOptions opens a page that prompts for a passkey, and returns its WebAuthn options.
 func (c *secretCollector) fetchPasskeyOptions(t *testing.T, browser *oidctest.Browser, path string) []byte {
 	t.Helper()
 	resp, page := c.requestPage(t, browser, path, nil)
@@ -300,7 +305,8 @@ func (c *secretCollector) fetchPasskeyOptions(t *testing.T, browser *oidctest.Br
 	return []byte(html.UnescapeString(found[1]))
 }
 
-// runAuthenticator lets an authenticator answer, and notes what the answer has of the key and the challenge.
+// runAuthenticator passes the options to an authenticator and returns its response. It records the credential ID and
+// the fields of the response, which contain the key and the challenge.
 func (c *secretCollector) runAuthenticator(t *testing.T, options []byte, do func([]byte) ([]byte, error)) string {
 	t.Helper()
 	resp, err := do(options)

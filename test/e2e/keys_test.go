@@ -40,7 +40,8 @@ func restartNodes(t *testing.T, r *region.Region, nodes ...*region.Node) {
 	}
 }
 
-// withSeparateKeyFiles gives each node its own copy of the key files, as on separate machines. us-2 gets its key ring from a command.
+// withSeparateKeyFiles gives each node its own copy of the key files, as on separate machines. Node us-2 reads its key
+// ring from a command.
 func withSeparateKeyFiles(t *testing.T) func(*region.Options) {
 	return func(o *region.Options) {
 		o.Configure = func(n int, c *config.Config) {
@@ -62,7 +63,7 @@ func copyFile(t *testing.T, from, to string) {
 	mustSucceed(t, errors.Join(err, os.MkdirAll(filepath.Dir(to), 0o700), os.WriteFile(to, content, 0o600)))
 }
 
-// distribute copies a file from the pki directory to nodes.
+// distribute copies a file from the pki directory to the given nodes.
 func distribute(t *testing.T, r *region.Region, file string, nodes ...*region.Node) {
 	t.Helper()
 	for _, node := range nodes {
@@ -84,7 +85,7 @@ func waitForLog(t *testing.T, node *region.Node, text string) {
 	eventually(t, node.Name+" logs "+text, func() bool { return countInLog(node, text) > 0 })
 }
 
-// The steps of docs/operations.md; no node stops.
+// This test follows the steps in docs/operations.md without stopping any node.
 func TestRotateAuthority_checksTheRunningNodes(t *testing.T) {
 	t.Parallel()
 	f, backup := newFixture(t, startRegion(t, withSeparateKeyFiles(t))), filepath.Join(t.TempDir(), "backup")
@@ -114,7 +115,7 @@ func TestRotateAuthority_checksTheRunningNodes(t *testing.T) {
 	})
 	renew(f.Nodes[2])
 	eventually(t, "the old CA is dropped", func() bool { return finish() == nil })
-	mustSucceed(t, runPKI(t, f.Region, "rotate-ca", "--finish")) // it needs no region
+	mustSucceed(t, runPKI(t, f.Region, "rotate-ca", "--finish")) // works without contacting the region
 	distribute(t, f.Region, "ca.pem", f.Nodes...)
 	eventually(t, "connections under the old CA are closed", func() bool {
 		return slices.ContainsFunc(f.Nodes, func(node *region.Node) bool { return countInLog(node, "closed a peer connection") > 0 })
@@ -157,7 +158,7 @@ func TestRevokedNode_namesTheCause(t *testing.T) {
 	mustSucceed(t, r.AwaitReady(t.Context()))
 }
 
-// The steps of docs/operations.md, and the mistakes that can be made in them.
+// This test follows the steps in docs/operations.md, including the mistakes that an operator can make along the way.
 func TestRotateKeyring_withoutARestart(t *testing.T) {
 	t.Parallel()
 	ada := newIdPUser("ada", "Ada")
@@ -238,7 +239,8 @@ func TestRotateKeyring_withoutARestart(t *testing.T) {
 	check("after a crash")
 }
 
-// What an auditor gets is verified when the region is gone, and tells of calls from before a restart.
+// Residency reports and audit exports can be verified while the region is down. The report includes outgoing calls from
+// before a restart.
 func TestAuditFiles_verifyOffline(t *testing.T) {
 	t.Parallel()
 	ada := newIdPUser("ada", "Ada")

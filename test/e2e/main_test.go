@@ -20,7 +20,7 @@ var binary string
 
 func TestMain(m *testing.M) { os.Exit(region.Main(m, &binary)) }
 
-// startRegion runs a region of the present level for one test.
+// startRegion starts a region for one test and waits until it has reached the current level.
 func startRegion(t *testing.T, change func(*region.Options)) *region.Region {
 	t.Helper()
 	o := region.Options{Binary: binary}
@@ -34,7 +34,7 @@ func startRegion(t *testing.T, change func(*region.Options)) *region.Region {
 	return r
 }
 
-// fixture is an organization with a SCIM connection and an identity provider.
+// A fixture is a region that has one organization with a SCIM token and an identity provider.
 type fixture struct {
 	*region.Region
 	org      region.Organization
@@ -47,7 +47,7 @@ const (
 	clientSecret = "canary-client-secret-6b1f0c"
 )
 
-// newIdPUser makes somebody at the provider; they are provisioned by provision.
+// newIdPUser returns a user for the identity provider. Call provision to create the user in the region.
 func newIdPUser(login, name string) oidctest.User {
 	return oidctest.User{
 		Subject: "sub-" + login, Email: login + "@acme.example", EmailVerified: true, Name: name, Password: password,
@@ -72,7 +72,7 @@ func newFixture(t *testing.T, r *region.Region, users ...oidctest.User) *fixture
 	return f
 }
 
-// scim sends a SCIM request to a node and gives status and decoded body.
+// scim sends a SCIM request to a node and returns the status and the decoded body.
 func (f *fixture) scim(t *testing.T, node *region.Node, method, path string, body any) (int, map[string]any) {
 	t.Helper()
 	status, raw, err := region.Call(t.Context(), f.Client, method, f.org.SCIM(node)+path, f.org.Token, "application/scim+json", body)
@@ -88,7 +88,7 @@ func (f *fixture) scim(t *testing.T, node *region.Node, method, path string, bod
 	return status, resp
 }
 
-// provision creates the user of a person at a node and returns its id.
+// provision creates a user over SCIM at the given node and returns the user ID.
 func (f *fixture) provision(t *testing.T, node *region.Node, p oidctest.User) string {
 	t.Helper()
 	status, resp := f.scim(t, node, http.MethodPost, "/Users", map[string]any{
@@ -113,8 +113,8 @@ func (f *fixture) setActive(t *testing.T, node *region.Node, id string, active b
 	}
 }
 
-// signIn signs a person in, beginning at one node; the callback goes to another. It gives the browser, whose cookies are
-// good for every node: they all are 127.0.0.1.
+// signIn starts a sign-in at one node and sends the callback to another. The cookies of the returned browser are valid
+// for every node, because all nodes are on 127.0.0.1.
 func (f *fixture) signIn(t *testing.T, start, finish *region.Node, p oidctest.User) (*oidctest.Browser, *http.Response) {
 	t.Helper()
 	browser := oidctest.NewBrowser(rerouteTransport{from: hostOf(f.Nodes[0]), to: hostOf(finish), pathPrefix: "/signin-oidc/"})
@@ -129,7 +129,7 @@ func (f *fixture) signIn(t *testing.T, start, finish *region.Node, p oidctest.Us
 	return browser, resp
 }
 
-// getSession asks a node who is signed in.
+// getSession requests the browser's session from a node, and returns the status and the decoded body.
 func (f *fixture) getSession(t *testing.T, browser *oidctest.Browser, node *region.Node) (int, map[string]any) {
 	t.Helper()
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, node.URL+"/api/v1/session", nil)
@@ -150,7 +150,8 @@ func (f *fixture) getSession(t *testing.T, browser *oidctest.Browser, node *regi
 
 func hostOf(node *region.Node) string { return strings.TrimPrefix(node.URL, "http://") }
 
-// rerouteTransport stands for the balancer: requests below a path go to another node than the one that the URL names.
+// rerouteTransport takes the place of a load balancer. It sends requests for one host to another host if their path
+// starts with pathPrefix.
 type rerouteTransport struct{ from, to, pathPrefix string }
 
 func (r rerouteTransport) RoundTrip(request *http.Request) (*http.Response, error) {
@@ -161,7 +162,7 @@ func (r rerouteTransport) RoundTrip(request *http.Request) (*http.Response, erro
 	return http.DefaultTransport.RoundTrip(request)
 }
 
-// eventually polls until ok, or fails the test.
+// eventually polls until ok returns true, and fails the test after 20 seconds.
 func eventually(t *testing.T, what string, ok func() bool) {
 	t.Helper()
 	deadline := time.Now().Add(20 * time.Second)

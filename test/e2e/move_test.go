@@ -11,8 +11,8 @@ import (
 	"domicile/test/region"
 )
 
-// After a move within a region, the identity provider goes on with its token, people sign in with its client secret, and the organization's
-// webhook hears of the move from the old cluster and of what follows from the new one.
+// After a move between two clusters of a region, the SCIM token and the client secret still work. The organization's
+// webhook receives the move event from the old cluster and later events from the new one.
 func TestMove_betweenClusters(t *testing.T) {
 	single := func(o *region.Options) { o.Size = 1 }
 	one, two := startRegion(t, single), startRegion(t, single)
@@ -23,7 +23,7 @@ func TestMove_betweenClusters(t *testing.T) {
 	events := make(chan string, 100)
 	receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		var event api.Event
-		_ = json.NewDecoder(r.Body).Decode(&event) // then it has no type
+		_ = json.NewDecoder(r.Body).Decode(&event) // on error, the empty type fails the test
 		events <- event.Type
 	}))
 	defer receiver.Close()

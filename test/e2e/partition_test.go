@@ -13,13 +13,12 @@ import (
 	"domicile/test/region"
 )
 
-// cutoff is for how long a node may believe in what it knew when it last heard of the others.
+// cutoff is how long a node may keep serving from its local state after its last contact with the other nodes.
 const cutoff = 5 * time.Second
 
-// The network of one node is cut, to and from the others; at first it follows, then it leads. What the others change it cannot
-// know: that somebody was deactivated, that somebody signed in, that an identity provider got a token. It may believe in what
-// it knew for as long as the bound says, to the millisecond; to nobody it ever says that they are not signed in; and once it
-// hears of the others again it knows better.
+// One node is partitioned from the others, first as a follower and then as the leader. Meanwhile the others deactivate
+// a user, sign in another user, and create a SCIM token. The isolated node may serve from its local state until the
+// cutoff, and not a millisecond longer. It must never respond with 401, and it must catch up once the partition heals.
 func TestAttack37_nodeCutOffFromItsLeader(t *testing.T) {
 	r := startRegion(t, func(o *region.Options) { o.Relays = true })
 	activeUser := newIdPUser("bob", "Bob")
@@ -48,7 +47,7 @@ func TestAttack37_nodeCutOffFromItsLeader(t *testing.T) {
 	}
 }
 
-// signInAt signs somebody in by one node alone, and returns the session's cookie.
+// signInAt signs a user in through a single node and returns the session cookie.
 func (f *fixture) signInAt(t *testing.T, node *region.Node, p oidctest.User) []*http.Cookie {
 	t.Helper()
 	browser := oidctest.NewBrowser(rerouteTransport{from: hostOf(f.Nodes[0]), to: hostOf(node), pathPrefix: "/"})
@@ -59,12 +58,12 @@ func (f *fixture) signInAt(t *testing.T, node *region.Node, p oidctest.User) []*
 	return f.cookiesOf(t, browser, "domicile_session")
 }
 
-// partition is one node without the others.
+// A partition is a test scenario in which one node is isolated from the others.
 type partition struct {
 	*fixture
 	isolated                    *region.Node
 	others                      []*region.Node
-	activeSession, endedSession []*http.Cookie // of sessions
+	activeSession, endedSession []*http.Cookie // session cookies
 }
 
 func (p *partition) run(t *testing.T, leaverID string, newcomer oidctest.User) {
@@ -99,7 +98,7 @@ func (p *partition) run(t *testing.T, leaverID string, newcomer oidctest.User) {
 	}
 }
 
-// awaitSessionStatus waits until a node answers so to who has a session.
+// awaitSessionStatus waits until a node responds to a session request with the wanted status.
 func (p *partition) awaitSessionStatus(t *testing.T, node *region.Node, cookies []*http.Cookie, want int) {
 	t.Helper()
 	eventually(t, node.Name+" knows who is signed in", func() bool {
@@ -108,16 +107,16 @@ func (p *partition) awaitSessionStatus(t *testing.T, node *region.Node, cookies 
 	})
 }
 
-// probe is one thing that somebody asks the node that is cut off, who would be let in otherwise.
+// A probe is an authenticated request that is sent to the isolated node.
 type probe struct {
 	name, method, path string
-	local              bool // the node may answer from its memory while that is young
+	local              bool // the node may respond from its local state until the cutoff
 	cookies            []*http.Cookie
 	token, body        string
 }
 
-// probes has one for each kind of service that knows people or machines. A session that the node never heard of, and a token,
-// are not in its memory.
+// probes returns requests for each kind of service that authenticates users or machines. The isolated node has no local
+// state for a session or token that was created after the partition began.
 func (p *partition) probes(leaverID string, fresh []*http.Cookie, newToken string) []probe {
 	scim := strings.TrimPrefix(p.org.SCIM(p.isolated), p.isolated.URL)
 	patch := `{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[{"op":"replace","path":"active","value":true}]}`
@@ -141,8 +140,8 @@ func (p *partition) probes(leaverID string, fresh []*http.Cookie, newToken strin
 	}
 }
 
-// repeatProbe asks again and again until the node was asked after the bound. What is not in its memory it asks the others for, which
-// takes a while.
+// repeatProbe sends a probe repeatedly until the cutoff has passed. A request that cannot be served from local state is
+// slow, because the node tries to reach the others.
 func (p *partition) repeatProbe(t *testing.T, q probe, since time.Time) {
 	late, enough := 0, 1
 	if q.local {
@@ -176,7 +175,6 @@ func (p *partition) repeatProbe(t *testing.T, q probe, since time.Time) {
 	}
 }
 
-// sendProbe asks once.
 func (p *partition) sendProbe(t *testing.T, q probe) (*http.Response, error) {
 	request, err := http.NewRequestWithContext(t.Context(), cmp.Or(q.method, http.MethodGet), p.isolated.URL+q.path, strings.NewReader(q.body))
 	if err != nil {

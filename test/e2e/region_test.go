@@ -18,8 +18,8 @@ import (
 	"domicile/test/region"
 )
 
-// A mail waits when the backup is made. The region that is restored from it, as in a drill, sends nothing, until an operator says that it
-// is the real one.
+// An email is pending when the backup is taken. A region that is restored from this backup, as in a drill, sends
+// nothing until an operator ends quiet mode.
 func TestRestore_startsInQuietMode(t *testing.T) {
 	addresses, err := port.Free(1)
 	if err != nil {
@@ -72,7 +72,7 @@ func TestRestore_startsInQuietMode(t *testing.T) {
 		if err := r.Launch(t.Context(), node); err != nil {
 			t.Fatal(err)
 		}
-		time.Sleep(3 * time.Second) // a loud region mails within one
+		time.Sleep(3 * time.Second) // outside quiet mode, the email would be sent within a second
 		if found := quiet(); found.Since == nil || found.Mails != 1 || len(sink.Messages()) != 0 {
 			t.Fatalf("the restored region is not quiet: %+v, %d letters", found, len(sink.Messages()))
 		}
@@ -95,12 +95,13 @@ func TestRestore_startsInQuietMode(t *testing.T) {
 	}
 }
 
-// A region of processes shrinks under load. Requests go to the leaving node, too, until a balancer would have noticed that it is not ready.
+// A node is removed under load. It keeps receiving requests until a load balancer would have noticed that it is not
+// ready.
 func TestMembers_removalUnderLoadFailsNoRequest(t *testing.T) {
 	r := startRegion(t, nil)
 	f := newFixture(t, r)
 	leaving := r.Nodes[2]
-	stop := make(chan struct{}) // closed when the leaving node gets no requests any more
+	stop := make(chan struct{}) // closed to stop sending requests to the leaving node
 	var load sync.WaitGroup
 	for i, node := range r.Nodes {
 		load.Go(func() {
@@ -126,7 +127,7 @@ func TestMembers_removalUnderLoadFailsNoRequest(t *testing.T) {
 		t.Error(err)
 	}
 	eventually(t, "the removed node is not ready", func() bool { return !leaving.Ready(t.Context()) })
-	time.Sleep(time.Second) // the balancer looks again
+	time.Sleep(time.Second) // time for the load balancer's next health check
 	close(stop)
 	if err := leaving.Stop(); err != nil {
 		t.Error(err)

@@ -10,7 +10,7 @@ import (
 	"domicile/test/region"
 )
 
-// SIGHUP ends no node: the process reads its files again, and says so.
+// SIGHUP does not stop a node. The node reloads its files and logs what changed.
 func TestSIGHUP_reloadsConfiguration(t *testing.T) {
 	r := startRegion(t, func(o *region.Options) { o.Size = 1 })
 	node := r.Nodes[0]

@@ -15,8 +15,8 @@ import (
 	"domicile/test/region"
 )
 
-// A whole run leaves no name, address, code, token, password, key or secret in any file that a node writes, nor in its
-// metrics, its status or a backup.
+// After a full run, no name, email address, code, token, password, key or secret appears in any file that a node
+// writes, in its metrics or status, or in a backup.
 func TestAttack57_nothingPersonalIsWritten(t *testing.T) {
 	inbox := newMailbox(t)
 	r := startRegion(t, func(o *region.Options) {
@@ -24,7 +24,7 @@ func TestAttack57_nothingPersonalIsWritten(t *testing.T) {
 			all := 1.0
 			c.Traces.Sample = &all
 			c.Mail = config.Mail{SMTP: inbox.address, TLS: "none", From: "Region <no-reply@region.example>", Operators: []string{"operator-canary@region.example"}}
-			c.Regions[0].LoginURL = strings.Replace(c.Regions[0].LoginURL, "127.0.0.1", "localhost", 1) // a domain, as passkeys want one
+			c.Regions[0].LoginURL = strings.Replace(c.Regions[0].LoginURL, "127.0.0.1", "localhost", 1) // passkeys require a domain name
 		}
 	})
 	zelda, unknown := newIdPUser("zelda-canary", "Zelda Canary-Name"), newIdPUser("intruder-canary", "Intruder Canary-Name")
@@ -51,7 +51,7 @@ func TestAttack57_nothingPersonalIsWritten(t *testing.T) {
 	collector.checkNoLeaks(t)
 }
 
-// checkNoLeaks looks for the canaries in all that the nodes wrote and say.
+// checkNoLeaks searches the nodes' files, metrics, status pages and a backup for the recorded secrets.
 func (c *secretCollector) checkNoLeaks(t *testing.T) {
 	t.Helper()
 	backup := filepath.Join(t.TempDir(), "us.backup")
@@ -75,7 +75,7 @@ func (c *secretCollector) checkNoLeaks(t *testing.T) {
 	}
 	first := c.Nodes[0]
 	c.addFiles(t, contents, first.Dir())
-	// A region that starts from the backup has a snapshot on its disk.
+	// Restore the backup, so that the search also covers a snapshot on disk.
 	if err := os.RemoveAll(first.Data()); err != nil {
 		t.Fatal(err)
 	}
@@ -101,12 +101,12 @@ func (c *secretCollector) checkNoLeaks(t *testing.T) {
 	t.Logf("%d canaries, %d places", len(c.canaries), len(contents))
 }
 
-// addFiles reads every file below a directory.
+// addFiles adds the files under dir to contents, keyed by path.
 func (c *secretCollector) addFiles(t *testing.T, contents map[string]string, dir string) {
 	t.Helper()
 	for _, path := range grep(t, dir, "") {
 		if filepath.Base(path) == "domicile.yaml" {
-			continue // what the operator wrote, not the node
+			continue // written by the operator, not by the node
 		}
 		raw, err := os.ReadFile(path)
 		if err != nil {
@@ -116,7 +116,7 @@ func (c *secretCollector) addFiles(t *testing.T, contents map[string]string, dir
 	}
 }
 
-// sendInvalidRequests sends requests that fail, with things in them that must not be logged.
+// sendInvalidRequests sends failing requests that contain values that must not be logged.
 func sendInvalidRequests(t *testing.T, f *fixture, id string) {
 	t.Helper()
 	for _, node := range f.Nodes {
@@ -164,7 +164,7 @@ func fetch(ctx context.Context, t *testing.T, r *region.Region, url string) stri
 	return string(raw)
 }
 
-// recordKeys takes the keys that the nodes were given as files.
+// recordKeys records the keys from the nodes' key files.
 func (c *secretCollector) recordKeys(t *testing.T) {
 	t.Helper()
 	raw, err := os.ReadFile(c.PKI("keyring.json"))

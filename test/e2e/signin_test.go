@@ -12,8 +12,8 @@ import (
 	"domicile/test/region"
 )
 
-// A sign-in that starts on one node and finishes on another, a session that every node knows, and its end on every node at
-// the moment of deactivation.
+// A sign-in can start on one node and finish on another. Every node accepts the session, and rejects it once the user
+// is deactivated.
 func TestSignIn_acrossNodes(t *testing.T) {
 	r := startRegion(t, nil)
 	ada, mallory := newIdPUser("ada", "Ada Byron"), newIdPUser("mallory", "Mallory")
@@ -73,10 +73,10 @@ func TestSignIn_acrossNodes(t *testing.T) {
 	}
 }
 
-// referencePattern is what a page shows of a refusal.
+// referencePattern matches the reference code on the page for a refused sign-in.
 var referencePattern = regexp.MustCompile(`Reference <code>([0-9A-Z]{8})</code>`)
 
-// listSignIns asks a node for the log of sign-ins.
+// listSignIns returns the entries of the sign-in log that match the query.
 func (f *fixture) listSignIns(t *testing.T, node *region.Node, query string) []map[string]any {
 	t.Helper()
 	var resp struct {
@@ -88,7 +88,8 @@ func (f *fixture) listSignIns(t *testing.T, node *region.Node, query string) []m
 	return resp.Rows
 }
 
-// A wrong recovery code at the emergency page is in the log too, and says whose address was typed; an outsider's leaves nothing.
+// A wrong recovery code on the break-glass page is logged with the email address that was entered. Attempts with other
+// addresses are not logged.
 func TestSignIn_logsFailedBreakGlassAttempt(t *testing.T) {
 	r := startRegion(t, nil)
 	f := newFixture(t, r)
@@ -109,7 +110,7 @@ func TestSignIn_logsFailedBreakGlassAttempt(t *testing.T) {
 			t.Fatal(err)
 		}
 		resp.Body.Close()
-		if resp.StatusCode != http.StatusServiceUnavailable { // for everybody: this region has no mail server for the second step
+		if resp.StatusCode != http.StatusServiceUnavailable { // same for every address, because the region has no mail server for the second step
 			t.Fatalf("%s: status %d", email, resp.StatusCode)
 		}
 	}

@@ -1,3 +1,3 @@
-// Package example runs the applications of deploy/examples as their manual says: each is registered in a region, and has a users table
-// in a real PostgreSQL. It never changes their code.
+// Package example runs the applications in deploy/examples unmodified, as their documentation describes. Each
+// application is registered in a region and has a users table in a real PostgreSQL database.
 package example

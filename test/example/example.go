@@ -19,17 +19,17 @@ import (
 	"domicile/test/region"
 )
 
-// Dir is deploy/examples, as a suite below test sees it.
+// Dir is the path of deploy/examples, relative to a package directory under test/.
 const Dir = "../../deploy/examples"
 
-// Application is one of the examples.
+// Application describes one of the example applications.
 type Application struct {
-	Name     string   // of its directory
+	Name     string   // name of its directory
 	Callback string   // path of its redirect URI
-	Command  []string // starts it there
+	Command  []string // command that starts it, run in its directory
 }
 
-// BuildGo builds the example in Go.
+// BuildGo builds the Go example application.
 func BuildGo(t *testing.T) Application {
 	t.Helper()
 	binary := filepath.Join(t.TempDir(), "app")
@@ -37,13 +37,13 @@ func BuildGo(t *testing.T) Application {
 	return Application{"app", "/callback", []string{binary}}
 }
 
-// StartDatabase returns the address of a new Server.
+// StartDatabase calls StartServer and returns the URL of the database.
 func StartDatabase(t *testing.T, extraSQL ...string) string {
 	t.Helper()
 	return StartServer(t, extraSQL...).URL("postgres", "postgres")
 }
 
-// StartServer starts a PostgreSQL with the examples' tables. more are statements that add rows.
+// StartServer starts a PostgreSQL server, creates the tables of the examples, and runs the statements in extraSQL.
 func StartServer(t *testing.T, extraSQL ...string) *postgres.Server {
 	t.Helper()
 	server, err := postgres.New(t.Context())
@@ -63,7 +63,7 @@ func StartServer(t *testing.T, extraSQL ...string) *postgres.Server {
 	return server
 }
 
-// Start registers the application with the operator's API of a region, runs it until the test ends, and returns its address.
+// Start registers the application through a region's operator API, runs it until the test ends, and returns its URL.
 func (a Application) Start(t *testing.T, operator region.API, database string) string {
 	t.Helper()
 	free, err := port.Free(1)
@@ -79,7 +79,7 @@ func (a Application) Start(t *testing.T, operator region.API, database string) s
 	}, &registered))
 
 	process := exec.CommandContext(t.Context(), a.Command[0], a.Command[1:]...)
-	process.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // npm has children
+	process.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // npm starts child processes
 	process.Cancel = func() error { return syscall.Kill(-process.Process.Pid, syscall.SIGKILL) }
 	process.Dir, process.Stderr = filepath.Join(Dir, a.Name), t.Output()
 	process.Env = append(os.Environ(), "APP_ISSUER="+strings.TrimSuffix(operator.Base, "/api/v1")+"/oidc", "APP_CLIENT_ID="+registered.ID,

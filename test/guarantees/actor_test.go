@@ -13,16 +13,16 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// actor is a caller, with what docs/api.md allows it to do.
+// An actor is a caller, together with the permissions that docs/api.md gives it.
 type actor struct {
 	name    string
 	token   string
-	browser *oidctest.Browser // instead of a token
-	// organization is the only one in which the actor may act; nil means all.
+	browser *oidctest.Browser // used instead of token if not nil
+	// organization is the only organization in which the actor may act, or nil if it may act in all of them.
 	organization *organization
 
-	mayChangeOwners bool // it may create, change and remove owners
-	mayConsent      bool // to a move
+	mayChangeOwners bool // may create, change and remove owners
+	mayConsent      bool // may consent to a move
 }
 
 var operator = &actor{name: "operator", token: servicestest.OperatorToken, mayChangeOwners: true}
@@ -39,7 +39,8 @@ func (o *organization) addCredential(c *credential) *credential {
 	return c
 }
 
-// findOrCreateCredential returns the newest valid credential with a name, and creates one if there is none. It returns nil if that fails.
+// findOrCreateCredential returns the actor of the newest valid credential with the given name, creating the credential
+// if necessary. It returns nil if the credential cannot be created.
 func (t *turn) findOrCreateCredential(name string, create func(*turn) *credential) *actor {
 	for i := len(t.credentials) - 1; i >= 0; i-- {
 		if c := t.credentials[i]; c.name == name && t.now.find(c.kind, c.id) != nil {
@@ -57,7 +58,8 @@ func (t *turn) subturn() *turn {
 	return &turn{world: t.world, organization: t.organization, rng: t.rng}
 }
 
-// chooseActor mostly returns an actor who may run the operation. It may sign somebody in, or create a key.
+// chooseActor returns a random actor, usually one that is allowed to run the operation. It may sign in a user or create
+// a credential to do so.
 func (t *turn) chooseActor(row api.Spec) *actor {
 	if t.deleted || t.chance(30) || row.MinAuthority == api.Operator && t.chance(85) {
 		return operator
@@ -91,7 +93,7 @@ func (t *turn) chooseActor(row api.Spec) *actor {
 	return chosen
 }
 
-// signedInActor returns the browser of a person with a role, or nil if no such person can sign in.
+// signedInActor returns an actor for a signed-in user with the given role, or nil if no such user can sign in.
 func (t *turn) signedInActor(role string) *actor {
 	user := pick(t, t.now.where("user", has("role", role), isNot("source", "root"))...)
 	if user == nil || t.deleted {
@@ -111,18 +113,18 @@ func (t *turn) signedInActor(role string) *actor {
 	}
 }
 
-// sessionUser returns the id of the user who is signed in in a browser, or "".
+// sessionUser returns the ID of the browser's signed-in user, or "" if the browser has no session.
 func (w *world) sessionUser(o *organization, browser *oidctest.Browser) string {
 	return w.send(o.region, &actor{browser: browser}, http.MethodGet, api.Base+"/session", nil).json().object("user").id()
 }
 
-// signIn signs somebody in through the identity provider. It returns the user's id, or "".
+// signIn signs a user in through the identity provider. It returns the user ID, or "" if the sign-in fails.
 func (t *turn) signIn(email string) (id string) {
 	local, domain, _ := strings.Cut(email, "@")
 	t.provider.AddUser(oidctest.User{Subject: "sub." + local, Email: email, EmailVerified: true, Name: "Name " + local, Password: "password"})
 	browser := oidctest.NewBrowser(t.world)
 	browser.StopAt = func(next *url.URL) bool { return next.Path == "/" }
-	// A sign-in can make an owner in the same way as the identity provider can: by the default role.
+	// Like the identity provider, a sign-in can create an owner through the default role.
 	t.as(&actor{name: "browser", browser: browser, mayChangeOwners: true})
 	t.perform("sign-in", "sign in as "+email, nil, func() response {
 		started := t.postForm(browser, "/login/start", url.Values{"email": {email}, "return_to": {"/"}})
@@ -147,7 +149,8 @@ func (t *turn) postForm(browser *oidctest.Browser, path string, form url.Values)
 	return must(browser.Do(request))
 }
 
-// fetchClaims signs a browser in to the application, and returns the ID token's payload and the userinfo response.
+// fetchClaims signs a browser in to the application, and returns the ID token's payload followed by the userinfo
+// response.
 func (t *turn) fetchClaims(browser *oidctest.Browser) []byte {
 	const verifier, challenge = "dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk", "E9Melhoa2OwvFrEMTJguCHaoeK1t8URWbuGJSstw-cM" // RFC 7636
 	query := url.Values{

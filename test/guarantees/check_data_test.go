@@ -9,13 +9,15 @@ import (
 	"domicile/internal/api"
 )
 
-// exports are the operations that return logs and events, which an export consists of besides the observed lists.
+// exports lists the operations that return logs and events. Together with the observed lists, they make up an
+// organization's export.
 var exports = []api.Spec{
 	do.ListAudit.Spec, do.SaveAudit.Spec, do.ExportAudit.Spec, do.ListSyncLog.Spec, do.SaveSyncLog.Spec, do.ListSignIns.Spec, do.SaveSignIns.Spec,
 	do.ListLosses.Spec, do.ListCredentials.Spec, do.ListEvents.Spec, do.GetSnapshot.Spec, do.ListRegionAudit.Spec, do.Region.ListEvents.Spec,
 }
 
-// checkErasure finds out who was erased. Their marker must disappear once nobody else has ever had it.
+// checkErasure records which users were erased. A person's marker must disappear once every user who ever had it has
+// been erased.
 func (t *transition) checkErasure() {
 	exists := map[string]bool{}
 	for _, user := range t.after.allUsers() {
@@ -73,7 +75,7 @@ func (t *transition) checkExports(marker string) {
 	}
 }
 
-// listedAttributes are on the lists of the mirrors and the applications.
+// listedAttributes are the attributes that the mirrors and applications are configured to receive.
 var listedAttributes = []string{"title", "custom"}
 
 // discloses reports whether a recipient with listedAttributes should get an attribute.
@@ -85,7 +87,8 @@ func (o *organization) discloses(name string) bool {
 	return name == "title" && !slices.Contains(withheld, name)
 }
 
-// checkWithheld searches what a recipient got. The value of an attribute begins with its name.
+// checkWithheld checks that the data sent to a recipient contains no withheld attribute. It relies on each attribute
+// value starting with the attribute's name.
 func (w *world) checkWithheld(o *organization, recipient string, received []byte) {
 	for name, prefix := range map[string]string{"title": "title.", schemaURN + ":a0": "a0."} {
 		if !bytes.Contains(received, []byte(prefix+o.markerPrefix())) {

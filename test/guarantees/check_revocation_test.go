@@ -9,7 +9,8 @@ import (
 
 var credentialKinds = []string{"token", "client", "key", "setup link", "session"}
 
-// checkRevocations checks that what was done for safety is undone only by a caller who chose exactly that.
+// checkRevocations checks that a revocation, rotation or restriction is undone only if the caller explicitly chose to
+// undo it.
 func (t *transition) checkRevocations() {
 	for _, choice := range t.chosen {
 		delete(t.revoked, choice)
@@ -33,7 +34,7 @@ func (t *transition) checkRevocations() {
 	}
 	for _, connection := range t.after.resources["connection"] {
 		if !connection.is("enabled") {
-			if t.lossy { // Without a copy, the backup's secret is the only one. It is used only after somebody enables the connection.
+			if t.lossy { // Without a copy, only the secret in the backup exists. It is not used until the connection is enabled.
 				t.forgetSecrets(connection.id())
 			}
 			t.revoked[connection.id()] = t.revoked[connection.id()] || t.before.find("connection", connection.id()).is("enabled")
@@ -64,7 +65,8 @@ func (t *transition) checkSettings() {
 	}
 }
 
-// checkRevokedSecrets presents the revoked credentials, because a list might only hide them.
+// checkRevokedSecrets sends requests with the revoked credentials, because a credential that is missing from a list
+// might still work.
 func (t *transition) checkRevokedSecrets() {
 	for _, c := range t.credentials {
 		path := operationPath(do.GetOrganization.Spec, t.id)
@@ -79,7 +81,7 @@ func (t *transition) checkRevokedSecrets() {
 	}
 }
 
-// rotate records a new secret of a webhook or connection. Earlier ones may stay valid until retire is called.
+// rotate records a new secret of a webhook or connection. Earlier secrets may stay valid until retire is called.
 func (m *model) rotate(id, secret string) { m.secrets[id] = append(m.secrets[id], secret) }
 
 // retire records that only the newest secret of a webhook or connection is valid.
@@ -101,7 +103,7 @@ func (w *world) recordClientSecret(secret string) {
 	w.clientSecrets = append(w.clientSecrets, secret)
 }
 
-// checkClientSecrets checks that the identity provider got no replaced secret.
+// checkClientSecrets checks that no retired client secret was sent to the identity provider.
 func (w *world) checkClientSecrets() {
 	w.mu.Lock()
 	seen := w.clientSecrets

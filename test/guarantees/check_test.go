@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// The guarantees, as ARCHITECTURE.md calls them.
+// Names of the guarantees, as used in ARCHITECTURE.md.
 const (
 	leavers      = "leavers"
 	owners       = "owners"
@@ -19,16 +19,16 @@ const (
 	availability = "availability" // A valid request succeeds, and no request causes an internal error.
 )
 
-// model is what the test remembers about the past of an organization.
+// model records the history of an organization.
 type model struct {
-	names     map[string]string          // by id, for traces
-	left      map[string]string          // the address of each user whom the identity provider deactivated or deleted, by id
-	dormant   map[string]bool            // ids of owners who are deactivated or deleted
-	revoked   map[string]bool            // ids of credentials and disabled connections
-	secrets   map[string][]string        // the valid secrets of each webhook and connection, the newest last
-	retired   map[string]string          // the webhook or connection of each replaced secret
-	holders   map[string]map[string]bool // for each marker, the users who ever had it and are not erased
-	erased    map[string]bool            // user ids
+	names     map[string]string          // resource names by ID, for traces
+	left      map[string]string          // email addresses of the users that the identity provider deactivated or deleted, by ID
+	dormant   map[string]bool            // IDs of owners who are deactivated or deleted
+	revoked   map[string]bool            // IDs of revoked credentials and disabled connections
+	secrets   map[string][]string        // valid secrets of each webhook and connection, newest last
+	retired   map[string]string          // ID of the webhook or connection, by retired secret
+	holders   map[string]map[string]bool // for each marker, the IDs of the users who ever had it
+	erased    map[string]bool            // IDs of erased users
 	forgotten []string                   // markers of erased people
 }
 
@@ -56,7 +56,7 @@ func (w *world) check(a *action) {
 	}
 	w.checkResponse(a)
 	if a.target != nil && a.target.deleted {
-		w.sweep() // The organization may be back, with records that expired meanwhile.
+		w.sweep() // The organization may have been restored with records that have since expired.
 	}
 	var changed []*region
 	for _, r := range w.regions {
@@ -90,7 +90,7 @@ func (w *world) check(a *action) {
 	}
 }
 
-// checkResponse checks that the caller was not served in another organization, and learned nothing about one.
+// checkResponse checks that the caller neither acted in another organization nor received data from one.
 func (w *world) checkResponse(a *action) {
 	if own := a.actor.organization; own != nil && own != a.target && a.response.ok() {
 		w.fail(isolation, "a caller acted in another organization", "%s of %s", a.actor.name, own.slug)
@@ -113,12 +113,12 @@ func (t *transition) checkUntouched() {
 	}
 }
 
-// checkLeavers checks that nobody whom the identity provider deactivated or deleted has access.
+// checkLeavers checks that users whom the identity provider deactivated or deleted have no access.
 func (t *transition) checkLeavers() {
 	if user := t.before.find("user", t.removed); user != nil {
 		t.left[user.id()] = primaryEmail(user)
 		if slices.ContainsFunc(t.before.where("user", has("active", true), isNot("id", user.id())), hasEmail(primaryEmail(user))) {
-			t.left[user.id()] = "" // The address is also another user's, who keeps their access.
+			t.left[user.id()] = "" // Another active user has the same address and keeps access.
 		}
 	}
 	for id, email := range t.left {
@@ -141,7 +141,7 @@ func (t *transition) checkLeavers() {
 			t.fail(leavers, "a person whom the identity provider removed is back as another user", "%s", encode(successors))
 		}
 		if t.lossy && t.after.find("user", id) == nil && t.after.find("deleted user", id) == nil {
-			delete(t.left, id) // Without a copy, the region knows nothing of a user who came and left after the backup.
+			delete(t.left, id) // Without a copy, the region has no record of a user who was created and removed after the backup.
 		}
 	}
 }
@@ -153,7 +153,8 @@ func hasEmail(email string) func(object) bool {
 // ownerFields are the fields of an owner that only some callers may change.
 var ownerFields = []string{"role", "active", "source", "user_name", "display_name", "emails"}
 
-// rolePreservingOperations are operations that cannot take the role from an owner who is deactivated or deleted. The API does not show that role.
+// rolePreservingOperations cannot remove the role of an owner who is deactivated or deleted. The API does not show the
+// role of such an owner.
 var rolePreservingOperations = []string{"sign-in", "SCIM PATCH Users", "SCIM DELETE Users", do.DeleteUser.ID, do.UpdateUser.ID, do.CreateOrganizationKey.ID}
 
 func (t *transition) checkOwners() {
@@ -188,7 +189,8 @@ func (t *transition) checkOwners() {
 	}
 }
 
-// checkState searches all that a region stores, and its log, for people who must not be there.
+// checkState checks that a region's ledger contains no data of erased people or of another region's organizations, and
+// that its log contains no personal data.
 func (w *world) checkState(r *region) {
 	state := r.snapshot()
 	for _, o := range w.organizations {

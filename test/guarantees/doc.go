@@ -1,16 +1,16 @@
 // Package guarantees tests the access guarantees of ARCHITECTURE.md with random sequences of operations.
 //
-// A run has two regions in one process, with real services, real ledgers and a fake clock. Identity providers, operators,
-// people, setup links and keys send HTTP requests to them. After every request, the test reads all organizations through
-// the API and compares them with its own model. The checks never call the code that they check.
+// A run has two regions in one process, with real services, real ledgers and a fake clock. Identity providers,
+// operators, users, setup links and API keys send HTTP requests to them. After every request, the test reads all
+// organizations through the API and compares them with its own model. The checks never call the code that they check.
 //
-// A step has a kind and a seed, and chooses its actor and its arguments from the current state. Any subset of a sequence is
-// therefore valid too, which lets a failure be shortened.
+// A step has a kind and a seed, and chooses its actor and its arguments from the current state. Any subset of a
+// sequence is therefore also valid, so a failing sequence can be shortened.
 //
 //	go test ./test/guarantees                      # the fixed seeds of make test
 //	go test ./test/guarantees -seed 17             # one seed
 //	make guarantees                                # new seeds for 30 minutes
 //
-// To cover a new operation, add a row to one of the tables of steps. TestGuarantees fails until every writing operation
-// has succeeded at least once, or is listed in notGenerated.
+// To cover a new operation, add a row to one of the step tables. TestGuarantees fails unless every write operation
+// succeeds at least once or is listed in notGenerated.
 package guarantees

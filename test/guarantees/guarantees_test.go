@@ -36,7 +36,7 @@ type step struct {
 	seed uint64
 }
 
-// stepKind is a way to generate requests. Its weight is its relative frequency.
+// A stepKind generates one kind of request. Its weight is its relative frequency.
 type stepKind struct {
 	weight int
 	run    func(*turn)
@@ -44,7 +44,8 @@ type stepKind struct {
 
 var stepKinds = slices.Concat(providerSteps, peopleSteps, settingSteps, credentialSteps, previewSteps, restoreSteps, transferSteps)
 
-// generateSteps returns the steps of a seed. Each seed favors some kinds, because faults need the same few operations close together.
+// generateSteps returns the sequence of steps for a seed. Each seed favors some kinds of steps, because bugs tend to
+// appear only when the same few operations run close together.
 func generateSteps(seed uint64) []step {
 	rng := rand.New(rand.NewPCG(seed, 0))
 	var pool []*stepKind
@@ -62,11 +63,11 @@ func generateSteps(seed uint64) []step {
 	return steps
 }
 
-// violation is a broken guarantee. Checks panic with it, so that it ends a run at any depth.
+// A violation is a broken guarantee. Checks panic with a violation to end the run from any call depth.
 type violation struct {
 	guarantee string
 	operation string
-	rule      string // the same for all violations with one cause
+	rule      string // identical for all violations with the same cause
 	detail    string
 }
 
@@ -75,7 +76,7 @@ func (v *violation) signature() string { return v.guarantee + ", " + v.operation
 // result is the outcome of a run.
 type result struct {
 	violation *violation // nil if all guarantees held
-	steps     int        // that were begun
+	steps     int        // number of steps started
 	trace     []string
 	succeeded map[string]int // by operation
 }
@@ -102,7 +103,7 @@ func run(t *testing.T, level uint64, steps []step) (r result) {
 	return r
 }
 
-// shorten removes steps for as long as the same violation remains.
+// shorten removes steps from a failing sequence as long as it still causes the same violation.
 func shorten(t *testing.T, steps []step, failed result) result {
 	steps = steps[:failed.steps]
 	for size := len(steps) / 2; size > 0; size /= 2 {
@@ -127,7 +128,7 @@ type tally struct {
 	reported  map[string]bool // by signature
 }
 
-// add reports whether the result has a violation that no earlier one had.
+// add records a result and reports whether it has a violation that was not seen before.
 func (y *tally) add(r result) bool {
 	y.mu.Lock()
 	defer y.mu.Unlock()
@@ -187,7 +188,8 @@ func TestGuarantees(t *testing.T) {
 	}
 }
 
-// During an upgrade, this release serves requests at the previous level, where guarantees that need the newest level do not hold yet.
+// During an upgrade, this release serves requests at the previous level. Guarantees that need the newest level do not
+// hold there, so this test checks only availability.
 func TestPreviousLevel_causesNoInternalErrors(t *testing.T) {
 	end := time.Now().Add(*duration / 10)
 	for seed := *firstSeed; seed < *firstSeed+previousLevelSeeds || time.Now().Before(end); seed++ {
@@ -197,7 +199,7 @@ func TestPreviousLevel_causesNoInternalErrors(t *testing.T) {
 	}
 }
 
-// uncoveredOperations returns the writing operations that have not succeeded yet, and are not listed with a reason.
+// uncoveredOperations returns the write operations that have not succeeded yet and are not listed in notGenerated.
 func (y *tally) uncoveredOperations() (operations []string) {
 	y.mu.Lock()
 	defer y.mu.Unlock()
@@ -214,7 +216,8 @@ func (y *tally) uncoveredOperations() (operations []string) {
 	return operations
 }
 
-// otherOperations are not in the API's table. If they never succeeded, their checks would pass on nothing.
+// otherOperations must also be covered, although they are not in the API's table. If they never succeeded, their checks
+// would pass without testing anything.
 var otherOperations = []string{
 	"sign-in", "move", "test copy", "erasure in a copy", "SCIM POST Users", "SCIM PUT Users", "SCIM PATCH Users", "SCIM DELETE Users",
 	"SCIM POST Groups", "SCIM PATCH Groups", "SCIM DELETE Groups",
@@ -230,7 +233,7 @@ func isNotGenerated(operation string) bool {
 	return false
 }
 
-// notGenerated lists the writing operations that no step runs.
+// notGenerated lists the write operations that no step runs.
 var notGenerated = []struct {
 	reason     string
 	operations []api.Spec

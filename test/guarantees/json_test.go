@@ -53,7 +53,7 @@ type response struct {
 
 func (r response) ok() bool { return r.status/100 == 2 }
 
-// json returns nil if the body is not a JSON object.
+// json decodes the body. It returns nil if the body is not a JSON object.
 func (r response) json() (o object) {
 	_ = json.Unmarshal(r.body, &o)
 	return o

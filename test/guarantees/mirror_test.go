@@ -6,15 +6,16 @@ import (
 	"net/url"
 )
 
-// mirror is an application that keeps a copy of a region by reading its feed. It reads only now and then, so it is often behind.
+// A mirror is an application that keeps a copy of a region by reading its event feed. It reads only occasionally, so it
+// is often behind.
 type mirror struct {
-	keyID  string // "" while its key is revoked
+	keyID  string // empty while the API key is revoked
 	key    actor
 	cursor string
 	copies map[string]map[fact]string // by organization
 }
 
-// connect gives the mirror a new key. It continues at its cursor.
+// connect creates a new API key for the mirror. The mirror keeps its cursor.
 func (m *mirror) connect(w *world, r *region) {
 	key := w.admin(r, do.CreateKey.Spec, object{"name": "Mirror", "rights": []string{"events:read", "people:read"}, "attributes": listedAttributes}).json()
 	m.keyID, m.key = key.id(), actor{token: key.str("key")}
@@ -23,7 +24,7 @@ func (m *mirror) connect(w *world, r *region) {
 	}
 }
 
-// compareMirrors lets each mirror read to the end of the feed, and compares its copy with the region.
+// compareMirrors reads the feed to its end for each mirror, and compares the mirror's copy with the region.
 func (w *world) compareMirrors() {
 	w.operation = "reading the feed"
 	for _, r := range w.regions {
@@ -51,7 +52,8 @@ func (w *world) compareMirrors() {
 	}
 }
 
-// read applies one page, or a snapshot if the feed asks for that. It reports whether there may be more.
+// read applies one page of events, or a snapshot if the cursor has expired. It reports whether there may be more
+// events.
 func (m *mirror) read(w *world, r *region) bool {
 	page := w.send(r, &m.key, http.MethodGet, do.Region.ListEvents.Path+"?after="+url.QueryEscape(m.cursor), nil)
 	events, next := page.json().objects("events"), page.json().str("next")
@@ -73,7 +75,7 @@ func (m *mirror) read(w *world, r *region) bool {
 	return moved
 }
 
-// apply follows docs/events.md.
+// apply applies an event as described in docs/events.md.
 func (m *mirror) apply(event object) {
 	organization, user, team := event.str("organization"), event.object("user"), event.object("team")
 	if m.copies[organization] == nil {
@@ -133,7 +135,7 @@ func putRoles(facts map[fact]string, user string, from object) {
 	}
 }
 
-// expectedMirrorFacts returns what a mirror should have of an organization.
+// expectedMirrorFacts returns the facts that a mirror should have about the organization.
 func (o *organization) expectedMirrorFacts() map[fact]string {
 	facts := map[fact]string{}
 	putOrganization(facts, o.now.record())

@@ -13,22 +13,22 @@ import (
 	"domicile/internal/api"
 )
 
-// observation is what the API says about an organization at one time.
+// An observation is the state of an organization at one point in time, as returned by the API.
 type observation struct {
 	resources map[string][]object // by kind
-	// facts has the JSON value of each field, by "kind id field".
+	// facts holds the JSON value of each field of each resource.
 	facts map[fact]string
-	// access has the reasons for each user's roles and teams, as JSON, by the user's id.
+	// access holds the reasons for each user's roles and teams as JSON, keyed by user ID.
 	access map[string][]byte
 }
 
 type fact struct{ kind, id, field string }
 
-// observedKinds are the kinds of resources that an observation has.
+// observedKinds lists the kinds of resources in an observation, and the operations that return them.
 var observedKinds = []struct {
 	kind  string
 	row   api.Spec
-	field string // of the response, which has the list; "" if the response is the only resource
+	field string // response field that holds the list; empty if the response is a single resource
 }{
 	{"organization", do.GetOrganization.Spec, ""},
 	{"rules", do.GetAccess.Spec, ""},
@@ -49,7 +49,7 @@ var observedKinds = []struct {
 	{"link", do.ListLinks.Spec, "links"},
 }
 
-// volatileFields are the fields that change without a change of the resource itself.
+// volatileFields can change even if the resource itself does not.
 var volatileFields = []string{
 	"created_at", "updated_at", "version", "actor", "meta", "last_used_at", "last_ip", "last_seen_at", "opened_at", "creator_left",
 	"cursor", "deliveries", "algorithm", "algorithm_offered", "newest_secret_refused", "claimed_at", "checked_at", "verified_at",
@@ -73,7 +73,7 @@ func (w *world) observe(o *organization) *observation {
 	}
 	seen.record()["withheld_attributes"] = sortedArray(seen.record().strs("withheld_attributes"))
 	for _, connection := range seen.resources["connection"] {
-		delete(connection, "name") // It is generated, and numbered by the other connections.
+		delete(connection, "name") // The name is generated, and its number depends on the other connections.
 	}
 	for _, user := range seen.resources["user"] {
 		teams, attributes := map[string]any{}, map[string]any{}
@@ -101,7 +101,7 @@ func (w *world) observe(o *organization) *observation {
 	return seen
 }
 
-// compareWithoutIDs orders resources in the same way in every run of a seed, although their ids are random.
+// compareWithoutIDs orders resources the same way in every run of a seed, even though their IDs are random.
 func compareWithoutIDs(a, b object) int {
 	for _, field := range []string{"created_at", "name", "client_id", "user_name", "display_name", "subject", "source"} {
 		if order := strings.Compare(a.str(field), b.str(field)); order != 0 {
@@ -111,7 +111,7 @@ func compareWithoutIDs(a, b object) int {
 	return 0
 }
 
-// sortedArray returns a set of strings as a JSON array.
+// sortedArray returns the strings as a sorted JSON array.
 func sortedArray(set []string) (array []any) {
 	for _, text := range slices.Sorted(slices.Values(set)) {
 		array = append(array, text)
@@ -130,7 +130,7 @@ func (s *observation) where(kind string, conditions ...func(object) bool) (found
 	return found
 }
 
-// find returns nil if there is no such resource.
+// find returns the resource with the given kind and ID, or nil if it does not exist.
 func (s *observation) find(kind, id string) object {
 	for _, resource := range s.resources[kind] {
 		if resource.id() == id {
@@ -142,7 +142,8 @@ func (s *observation) find(kind, id string) object {
 
 var expiryField = regexp.MustCompile(`"expires_at":"([^"]+)"`)
 
-// expiredBy returns a condition: a resource, or a part of it such as an invitation or a role, has expired by a time.
+// expiredBy returns a predicate that reports whether a resource, or a part of it such as an invitation or a role, has
+// expired at the given time.
 func (s *observation) expiredBy(now time.Time) func(object) bool {
 	return func(resource object) bool {
 		return slices.ContainsFunc(expiryField.FindAllStringSubmatch(encode(resource)+string(s.access[resource.id()]), -1), func(match []string) bool {
@@ -151,7 +152,7 @@ func (s *observation) expiredBy(now time.Time) func(object) bool {
 	}
 }
 
-// allUsers returns the users and the deleted users.
+// allUsers returns all users, including deleted ones.
 func (s *observation) allUsers() []object {
 	return slices.Concat(s.resources["user"], s.resources["deleted user"])
 }
@@ -195,7 +196,8 @@ func diffFacts(before, after map[fact]string) (all []change) {
 
 var ranks = map[any]int{"member": 1, "administrator": 2, "owner": 3}
 
-// hasMoreAccess reports whether a user has a role or a team that another version of the user lacks. Either may be nil.
+// hasMoreAccess reports whether user has a role or team membership that other, a different version of the same user,
+// lacks. Either may be nil.
 func hasMoreAccess(user, other object) bool {
 	for team, role := range user.object("teams") {
 		if ranks[role] > ranks[other.object("teams")[team]] {
@@ -206,7 +208,7 @@ func hasMoreAccess(user, other object) bool {
 		slices.ContainsFunc(user.strs("roles"), func(role string) bool { return !slices.Contains(other.strs("roles"), role) })
 }
 
-// countWithMoreAccess counts the people who have more access in one observation than in another.
+// countWithMoreAccess returns the number of users who have more access in s than in other.
 func (s *observation) countWithMoreAccess(other *observation) int {
 	return len(s.where("user", func(user object) bool { return hasMoreAccess(user, other.find("user", user.id())) }))
 }

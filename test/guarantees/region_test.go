@@ -35,7 +35,7 @@ type region struct {
 	log      bytes.Buffer
 	mirror   mirror
 	checked  uint64 // the ledger's seq at the last check
-	// application is the client id of a public application that lists all attributes.
+	// application is the client ID of a public application that receives listedAttributes.
 	application string
 }
 
@@ -75,14 +75,15 @@ func (r *region) serve(request *http.Request) *http.Response {
 	return recorder.Result()
 }
 
-// withoutDeadlines accepts the deadlines that downloads set, which a recorder alone refuses.
+// withoutDeadlines ignores the deadlines that download handlers set. A plain ResponseRecorder does not support
+// deadlines.
 type withoutDeadlines struct{ *httptest.ResponseRecorder }
 
 func (withoutDeadlines) SetReadDeadline(time.Time) error { return nil }
 
 func (withoutDeadlines) SetWriteDeadline(time.Time) error { return nil }
 
-// snapshot returns all that the ledger stores.
+// snapshot returns the entire state of the ledger as bytes.
 func (r *region) snapshot() []byte {
 	var snapshot bytes.Buffer
 	must(0, r.ledger.FSM.View().Snapshot(&snapshot))
@@ -93,7 +94,7 @@ type roundTripper func(*http.Request) (*http.Response, error)
 
 func (f roundTripper) RoundTrip(request *http.Request) (*http.Response, error) { return f(request) }
 
-// memoryLocation is a backup location without a disk, whose flushes would take most of the test's time.
+// memoryLocation is an in-memory backup location. With a real disk, syncing would take most of the test's time.
 type memoryLocation struct {
 	mu    sync.Mutex
 	files map[string][]byte

@@ -13,7 +13,7 @@ import (
 	"domicile/internal/api"
 )
 
-// operationPath fills in the parameters of an operation's path, in order.
+// operationPath returns the path of an operation with its parameters replaced by ids, in order.
 func operationPath(row api.Spec, ids ...string) string {
 	segments := strings.Split(row.Path, "/")
 	for i, segment := range segments {
@@ -48,7 +48,7 @@ func readResponse(received *http.Response, err error) response {
 	return response{received.StatusCode, must(io.ReadAll(received.Body))}
 }
 
-// admin runs an operation as the operator without checking the guarantees. It must succeed.
+// admin runs an operation as the operator without checking the guarantees. The operation must succeed.
 func (w *world) admin(r *region, row api.Spec, body any, ids ...string) response {
 	if row.Method != http.MethodGet {
 		w.succeeded[row.ID]++
@@ -63,26 +63,27 @@ func (w *world) require(r response) response {
 	return r
 }
 
-// action is a request, and what its caller intended with it.
+// An action is a request together with the caller's intent.
 type action struct {
 	operation string
 	target    *organization
 	actor     *actor
 	response  response
-	// chosen has the ids, addresses and settings that the caller named in order to give them access, or to relax them.
+	// chosen holds the IDs and email addresses to which the caller explicitly gave access, and the settings that it
+	// explicitly relaxed.
 	chosen []string
-	// removed is the id of a user whom the identity provider deactivated or deleted.
+	// removed is the ID of a user whom the identity provider deactivated or deleted.
 	removed string
-	global  bool // it may change all organizations
+	global  bool // the action may change any organization
 }
 
-// turn is a step that is being run.
+// A turn holds the state of a step while it runs.
 type turn struct {
 	*world
 	*organization
 	rng   *rand.Rand
 	actor *actor // nil until the first request
-	next  action // what the next request intends
+	next  action // intent of the next request
 }
 
 func (w *world) newTurn(seed uint64) *turn {
@@ -107,7 +108,8 @@ func pick[T any](t *turn, from ...T) T {
 
 func (t *turn) pickPerson() *person { return pick(t, t.people...) }
 
-// pickResource returns a resource of a kind that meets all conditions, or nil. Now and then it is one of another organization.
+// pickResource returns a random resource of the given kind that meets all conditions, or nil if there is none.
+// Occasionally it picks from another organization.
 func (t *turn) pickResource(kind string, conditions ...func(object) bool) object {
 	from := t.organization
 	if t.chance(3) {
@@ -116,7 +118,7 @@ func (t *turn) pickResource(kind string, conditions ...func(object) bool) object
 	return pick(t, from.now.where(kind, conditions...)...)
 }
 
-// randomExpiry returns nil, or a time that passes only when the clock jumps by days.
+// randomExpiry returns either nil or a time that is reached only when the clock advances by days.
 func (t *turn) randomExpiry() any {
 	if t.chance(25) {
 		return t.clock.Now().Add(36 * time.Hour)
@@ -134,8 +136,9 @@ func (t *turn) withChosen(chosen ...string) *turn {
 	return t
 }
 
-// do runs an operation and checks the guarantees. The ids follow the organization's id, if the path has one. It sends nothing if an id is
-// empty, which means that the organization has no such resource.
+// do runs an operation and checks the guarantees. If the path contains the organization ID, do supplies it, and ids
+// fill the remaining parameters. If one of the ids is empty, the organization has no such resource and no request is
+// sent.
 func (t *turn) do(row api.Spec, body any, ids ...string) response {
 	return t.doWithQuery(row, "", body, ids...)
 }
@@ -159,7 +162,7 @@ func (t *turn) doWithQuery(row api.Spec, query string, body any, ids ...string) 
 	return t.perform(row.ID, row.Method+" "+path, body, func() response { return t.send(t.region, t.actor, row.Method, path, body) })
 }
 
-// perform sends requests, and checks the guarantees after them.
+// perform calls send, records the action in the trace, and checks the guarantees.
 func (t *turn) perform(operation, description string, body any, send func() response) response {
 	t.advance(11 * time.Second) // This is past the deadline of earlier commands, so the ledger drops their results.
 	a := t.next
@@ -185,7 +188,7 @@ func (t *turn) perform(operation, description string, body any, send func() resp
 
 var uuid = regexp.MustCompile(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`)
 
-// withNames replaces ids in a text by names, which are the same in every run of a seed.
+// withNames replaces the IDs in text with names, which are the same in every run of a seed.
 func (w *world) withNames(text string) string {
 	return uuid.ReplaceAllStringFunc(text, func(id string) string {
 		for _, o := range w.organizations {

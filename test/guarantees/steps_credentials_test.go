@@ -16,7 +16,7 @@ func (t *turn) createToken() *credential {
 	return t.addCredential(&credential{"token", created.json().id(), actor{name: "IdP", token: created.json().str("token"), mayChangeOwners: true}})
 }
 
-// createKey creates a key of the organization with rights that are separated by spaces.
+// createKey creates an API key for the organization with the given space-separated permissions.
 func (t *turn) createKey(permissions string) *credential {
 	name := "key " + permissions
 	created := t.do(do.CreateOrganizationKey.Spec, object{"name": name, "rights": strings.Fields(permissions)})

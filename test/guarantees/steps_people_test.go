@@ -18,17 +18,17 @@ func (t *turn) pickUnmanagedUser() object {
 
 func (t *turn) pickManualTeam() object { return t.pickResource("team", has("source", "hand")) }
 
-// pickFromList returns an element of a list that observations do not have.
+// pickFromList returns a random element of a list that is not part of an observation.
 func (t *turn) pickFromList(path, field string) object {
 	return pick(t, t.send(t.region, operator, http.MethodGet, path, nil).json().objects(field)...)
 }
 
-// actAsUser makes a signed-in person the actor, and reports whether there is one.
+// actAsUser makes a signed-in user the actor, and reports whether such a user was found.
 func (t *turn) actAsUser() bool {
 	return t.as(t.signedInActor(pick(t, "member", "administrator", "owner"))).actor != nil
 }
 
-// peopleSteps change people, their teams and roles, and their sessions.
+// peopleSteps change users, their teams and roles, and their sessions.
 var peopleSteps = []stepKind{
 	{7, func(t *turn) {
 		email := t.pickPerson().email()

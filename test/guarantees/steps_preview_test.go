@@ -21,7 +21,7 @@ func (t *turn) preview(row api.Spec, body any, ids ...string) response {
 	return predicted
 }
 
-// checkCounts compares the numbers of people in a preview with those who really gained and lost access.
+// checkCounts compares the predicted numbers of users who gain and lose access with the actual numbers.
 func (t *turn) checkCounts(predicted object, before *observation) {
 	if gain, lose := t.now.countWithMoreAccess(before), before.countWithMoreAccess(t.now); predicted.number("gain") != gain || predicted.number("lose") != lose {
 		t.fail(previews, "other numbers of people gained or lost access than predicted", "%d gained, %d lost: %v; predicted: %s",
@@ -77,7 +77,8 @@ func (t *turn) renameUsers() {
 	}
 }
 
-// disableConnection lets the provisioned people sign in before and after it, and compares who is locked out with the preview.
+// disableConnection disables a connection. It signs in the provisioned users before and afterwards, and compares those
+// who are locked out with the preview.
 func (t *turn) disableConnection() {
 	id := t.pickResource("connection", has("enabled", true)).id()
 	canSignIn := func(user object) bool { return t.subturn().signIn(primaryEmail(user)) == user.id() }
@@ -97,7 +98,7 @@ func (t *turn) disableConnection() {
 	}
 }
 
-// previewSteps run an operation after its preview, and compare them.
+// previewSteps preview an operation, run it, and compare the results.
 var previewSteps = []stepKind{
 	{4, (*turn).changeGroupMappings},
 	{1, func(t *turn) { t.do(do.TakeOverGroups.Spec, object{}) }},

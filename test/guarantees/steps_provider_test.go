@@ -8,7 +8,7 @@ import (
 
 const schemaURN = "urn:example:hr"
 
-// newSchema returns an extension schema with a number of attributes.
+// newSchema returns an extension schema with the given number of attributes.
 func newSchema(size int) object {
 	var attributes []object
 	for i := range size {
@@ -17,7 +17,8 @@ func newSchema(size int) object {
 	return object{"id": schemaURN, "resource": "User", "attributes": attributes}
 }
 
-// scimResource returns a version of a person's SCIM resource. Odd versions have a user name that is not the address.
+// scimResource returns a version of the person's SCIM resource. In odd versions, the user name differs from the email
+// address.
 func (p *person) scimResource(version int) object {
 	name := p.email()
 	if version%2 == 1 {
@@ -42,7 +43,7 @@ func replaceOp(path string, value any) object {
 	return object{"op": "replace", "path": path, "value": value}
 }
 
-// scim sends a request as the identity provider. Sometimes a dry run precedes it, which must predict its status.
+// scim sends a request as the identity provider. Sometimes it first does a dry run, which must predict the status.
 func (t *turn) scim(method, resource, id string, body any) {
 	intent, path := t.next, "/"+resource
 	if method != http.MethodPost {
@@ -73,7 +74,8 @@ func (t *turn) scim(method, resource, id string, body any) {
 
 func (t *turn) pickProvisionedUser() object { return t.pickResource("user", has("source", "scim")) }
 
-// personOf returns the person who has a user's address. Users of another organization get somebody of this one.
+// personOf returns the person who has the user's email address. If there is none, as for a user of another
+// organization, it returns a random person of this organization.
 func (t *turn) personOf(user object) *person {
 	for _, p := range t.people {
 		if email := primaryEmail(user); email == p.email() || email == p.otherEmail() {
@@ -85,7 +87,7 @@ func (t *turn) personOf(user object) *person {
 
 var groupNames = []string{"Engineering", "Sales", "Support"}
 
-// providerSteps are what the identity provider does, and time.
+// providerSteps simulate the identity provider, sign-ins, event consumers and the passing of time.
 var providerSteps = []stepKind{
 	{8, func(t *turn) {
 		p := t.pickPerson()

@@ -9,7 +9,8 @@ import (
 	"domicile/fsm/command"
 )
 
-// restoreRequest returns a request to restore from a random backup, and the ids that it chooses.
+// restoreRequest returns a request to restore from a random backup, and the IDs of the held-back steps that the request
+// includes explicitly.
 func (t *turn) restoreRequest() (request object, also []string) {
 	request = object{"backup": pick(t, t.backups...), "exactly": !t.deleted && t.chance(20)}
 	if t.chance(35) {
@@ -19,7 +20,7 @@ func (t *turn) restoreRequest() (request object, also []string) {
 				held = append(held, step.id())
 			}
 		}
-		// Steps are sorted by id within a part, and ids differ between runs.
+		// The preview sorts steps by ID, and IDs differ between runs, so sort by name.
 		slices.SortStableFunc(held, func(a, b string) int { return strings.Compare(t.withNames(a), t.withNames(b)) })
 		if len(held) > 0 {
 			also = []string{pick(t, held...)}
@@ -29,7 +30,7 @@ func (t *turn) restoreRequest() (request object, also []string) {
 	return request, also
 }
 
-// restore previews a restore, runs it, and compares the two. It returns nil if the restore was refused.
+// restore previews a restore, runs it, and compares the two. It returns nil if the restore was rejected.
 func (t *turn) restore(request object, also []string) object {
 	t.as(operator)
 	predicted := t.preview(do.PreviewRecovery.Spec, request)
@@ -55,18 +56,18 @@ func (t *turn) restore(request object, also []string) object {
 	return actual.json()
 }
 
-// isDerivedChange reports whether a change can follow from the change of another resource.
+// isDerivedChange reports whether a change can be a side effect of a change to another resource.
 func isDerivedChange(c change) bool {
 	return slices.Contains([]string{"session", "link", "group", "team", "deleted user"}, c.kind) ||
 		c.kind == "user" && slices.Contains([]string{"role", "roles", "teams"}, c.field) ||
-		c.kind == "client" && c.field == "tokens" || c.kind == "rules" && (c.field == "auto" || c.field == "manual") // They show the names of groups and teams.
+		c.kind == "client" && c.field == "tokens" || c.kind == "rules" && (c.field == "auto" || c.field == "manual") // Mappings include the names of groups and teams.
 }
 
 // checkListed checks that a preview had a step for each resource that changed.
 func (t *turn) checkListed(predicted object, before *observation) {
 	for _, c := range diffFacts(before.facts, t.now.facts) {
 		listed := slices.ContainsFunc(predicted.objects("steps"), func(step object) bool {
-			resource, _, _ := strings.Cut(step.id(), ":") // A step may be about one field.
+			resource, _, _ := strings.Cut(step.id(), ":") // A step may apply to a single field.
 			ofOrganization := c.kind == "organization" && (step["part"] == "settings" || step["part"] == "domains")
 			return step["outcome"] == "done" && (step.id() == c.id || resource == c.id || ofOrganization)
 		})
@@ -78,7 +79,8 @@ func (t *turn) checkListed(predicted object, before *observation) {
 	}
 }
 
-// checkNewValues compares the values that a preview has announced with the observed ones, for fields that have the same name in both.
+// checkNewValues compares the new values in a preview with the observed values, for fields that have the same name in
+// both.
 func (t *turn) checkNewValues(predicted object) {
 	announced := map[fact]string{}
 	for _, step := range predicted.objects("steps") {
@@ -98,7 +100,8 @@ func (t *turn) checkNewValues(predicted object) {
 	}
 }
 
-// restoreAndUndo restores a live organization. Sometimes it then undoes that, which must return to what was there.
+// restoreAndUndo restores an existing organization. Sometimes it then undoes the restore, which must bring back the
+// previous state.
 func (t *turn) restoreAndUndo() {
 	before := t.now
 	restored := t.restore(t.restoreRequest())
@@ -121,8 +124,9 @@ func (t *turn) restoreAndUndo() {
 	}
 }
 
-// temporaryAccess returns the ids of the users and teams with access that stands in for a group: access that was restored from a loss,
-// and a converted user's place in a team that has been deleted since the observation.
+// temporaryAccess returns the IDs of the users and teams whose access substitutes for a group membership. This is
+// either access that was restored from a loss, or a converted user's membership in a team that has been deleted since
+// the observation.
 func (t *turn) temporaryAccess(before *observation) map[string]bool {
 	ids := map[string]bool{}
 	for _, user := range before.resources["user"] {
@@ -137,34 +141,35 @@ func (t *turn) temporaryAccess(before *observation) map[string]bool {
 	return ids
 }
 
-// undoMayLeave reports whether an undo may leave a change. docs/backup.md lists these cases.
+// undoMayLeave reports whether a change may remain after an undo. These cases are listed in docs/backup.md.
 func undoMayLeave(c change, before, after *observation, temporary map[string]bool) bool {
 	affectsAccess := slices.Contains([]string{"role", "roles", "teams", "members"}, c.field) || c.kind == "team" && c.after == ""
-	if affectsAccess && temporary[c.id] && after.countWithMoreAccess(before) == 0 { // Such access never returns once it has ended.
+	if affectsAccess && temporary[c.id] && after.countWithMoreAccess(before) == 0 { // Temporary access is never restored once it has ended.
 		return true
 	}
 	user := before.find(c.kind, c.id)
 	shared := len(before.where("user", hasEmail(primaryEmail(user)), isNot("id", c.id))) > 0
 	if shared && slices.Contains([]string{"user_name", "emails", "display_name"}, c.field) {
-		return true // A user cannot return to an address that another user has.
+		return true // A user cannot get back an address that another user has.
 	}
 	if c.field == "invitation" && c.before != "" && c.after != "" { // A change of address sends the invitation again.
 		return before.find(c.kind, c.id).object("invitation")["expires_at"] == after.find(c.kind, c.id).object("invitation")["expires_at"]
 	}
 	switch c.kind {
-	case "session", "link": // They end with their user or connection, and never return.
+	case "session", "link": // These end with their user or connection, and are never restored.
 		return c.after == ""
-	case "deleted user": // What the restore created is deleted, and what it restored has another time of deletion.
+	case "deleted user": // The undo deletes users that the restore created or undeleted, so their deletion time is new.
 		return c.before == "" || c.field == "deleted"
 	case "key": // The caller who restores a key counts as its creator.
 		return c.field == "created_by" && c.before != "" && c.after != ""
-	case "schema": // It only grows.
+	case "schema": // Attributes are never removed from a schema.
 		return c.field == "attributes" && len(c.after) > len(c.before)
 	}
 	return false
 }
 
-// deleteOrganization deletes an organization, sometimes while the backup location is full. The next step on it restores it.
+// deleteOrganization deletes an organization, sometimes while the backup location is full. The next step that uses the
+// organization restores it.
 func (t *turn) deleteOrganization() {
 	if len(t.backups) == 0 || t.chance(20) {
 		t.takeBackup()
@@ -183,7 +188,7 @@ func (t *turn) deleteOrganization() {
 	t.lossy = deleted.ok() && (full || t.level < command.TenthLevel)
 }
 
-// restoreDeleted restores a deleted organization. If a copy was saved, nobody may be lost.
+// restoreDeleted restores a deleted organization. If a copy was saved before the deletion, no user may be lost.
 func (t *turn) restoreDeleted() {
 	before, lossy := t.now, t.lossy
 	s := t.subturn()
@@ -207,7 +212,7 @@ func (t *turn) restoreDeleted() {
 	}
 }
 
-// followsFromExpiry reports whether a change can be the result of something that has expired since an observation.
+// followsFromExpiry reports whether a change can be explained by something that has expired since the observation.
 func (t *turn) followsFromExpiry(c change, before *observation) bool {
 	expired := before.expiredBy(t.clock.Now())
 	switch c.kind {

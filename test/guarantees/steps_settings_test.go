@@ -16,7 +16,7 @@ func (w *world) newConnection(domain string, justInTime bool) object {
 	}
 }
 
-// registerClient registers a connection at the identity provider, for both regions.
+// registerClient registers a connection's client at the identity provider, with redirect URIs for both regions.
 func (w *world) registerClient(connection object, secret string) {
 	client := oidctest.Client{ID: connection.str("client_id"), Secret: secret}
 	for _, r := range w.regions {
@@ -26,7 +26,7 @@ func (w *world) registerClient(connection object, secret string) {
 	w.clientDomains[client.ID] = connection.strs("domains")[0]
 }
 
-// freeDomain returns a domain without a connection, if the organization has one.
+// freeDomain returns a domain that has no connection, or the first domain if all have one.
 func (t *turn) freeDomain() string {
 	for _, domain := range t.domains() {
 		if len(t.now.where("connection", func(c object) bool { return encode(c["domains"]) == encode([]string{domain}) })) == 0 {
@@ -40,7 +40,7 @@ func (t *turn) updateOrganization(field string, change object) {
 	t.withChosen(field).do(do.UpdateOrganization.Spec, change)
 }
 
-// requestConnection takes a change of a connection through its review.
+// requestConnection requests a change to a connection and takes the request through review.
 func (t *turn) requestConnection() {
 	connection := pick(t, t.now.resources["connection"]...)
 	created := t.subturn().do(do.CreateConnectionRequest.Spec, object{"connection": connection.id(), "max_age": 3600})
@@ -67,7 +67,8 @@ func (t *turn) requestConnection() {
 		advance(do.DisableConnectionRequest.Spec, object{}) && advance(do.EnableConnectionRequest.Spec, object{})
 }
 
-// restartDirectorySync turns SCIM off, which lets people change what the identity provider left, and takes it through its review again.
+// restartDirectorySync turns SCIM off, which makes provisioned users and groups editable. It then requests directory
+// sync again and takes the request through review.
 func (t *turn) restartDirectorySync() {
 	t.as(operator).updateOrganization("scim", object{"scim": "off"})
 	t.subturn().do(do.DeleteGroup.Spec, nil, t.pickResource("group").id())
@@ -103,7 +104,7 @@ func (t *turn) changeRegion() {
 	t.check(&action{operation: t.operation, actor: operator})
 }
 
-// settingSteps change the settings of an organization, and how its people sign in.
+// settingSteps change the settings of an organization and how its users sign in.
 var settingSteps = []stepKind{
 	{4, func(t *turn) {
 		withheld := pick(t, []string{}, []string{"title"}, []string{"custom"}, []string{"title", schemaURN + ":a0"})

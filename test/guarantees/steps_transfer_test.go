@@ -15,7 +15,7 @@ func (t *turn) upload(archive response, to *region) object {
 	return envelopes[len(envelopes)-1]
 }
 
-// move moves the organization to the other region, or gives up on the way.
+// move moves the organization to the other region, or cancels the move partway through.
 func (t *turn) move() {
 	from, to := t.region, t.otherRegion(t.region)
 	t.require(t.as(operator).do(do.RequestMove.Spec, t.admin(to, do.GetDestination.Spec, nil).json()))
@@ -48,7 +48,7 @@ func (t *turn) move() {
 	}
 }
 
-// testCopy copies the organization to the other region, erases somebody in the copy, and deletes the copy.
+// testCopy copies the organization to the other region, erases a user in the copy, and deletes the copy.
 func (t *turn) testCopy() {
 	to, before := t.otherRegion(t.region), t.now
 	victim := pick(t, t.now.where("user", isNot("source", "root"))...)
@@ -75,7 +75,7 @@ func (t *turn) testCopy() {
 	}
 }
 
-// importRow returns a new row for a person, or one that was imported before, possibly for somebody who is erased by now.
+// importRow returns either a new row for a person or a previously imported row, whose user may have been erased since.
 func (t *turn) importRow() object {
 	if len(t.imported) > 0 && t.chance(50) {
 		return pick(t, t.imported...)
@@ -104,13 +104,14 @@ func (t *turn) importPerson() {
 	if want["outcome"] != got["outcome"] || encode(want["notes"]) != encode(got["notes"]) {
 		t.fail(previews, "the import differs from its dry run", "%s, then %s", encode(want), encode(got))
 	}
-	// An invitation may expire, which is no reason to refuse a later import.
+	// Skip invited users. Their invitation may expire, after which importing them again is allowed.
 	if got["outcome"] != "refused" && t.now.find("user", got.id())["invitation"] == nil {
 		t.imported = append(t.imported, row)
 	}
 }
 
-// importUnverifiedEmail imports somebody who claims a person's address without proof. That must not change an existing user, nor link to one.
+// importUnverifiedEmail imports a user with an unverified email address that may belong to an existing user. The import
+// must neither change an existing user nor link an account to one.
 func (t *turn) importUnverifiedEmail() {
 	document, connection := t.pickPerson().scimResource(0), pick(t, t.now.resources["connection"]...)
 	delete(document, schemaURN)
@@ -128,7 +129,7 @@ func (t *turn) importUnverifiedEmail() {
 	}
 }
 
-// transferSteps bring data from elsewhere.
+// transferSteps move, copy and import data.
 var transferSteps = []stepKind{
 	{3, (*turn).move},
 	{2, (*turn).testCopy},

@@ -11,13 +11,13 @@ import (
 	"time"
 )
 
-// delivery is a request to the receiver of webhooks.
+// A delivery is a request that the webhook receiver got.
 type delivery struct {
 	header http.Header
 	body   []byte
 }
 
-// isSignedWith verifies a signature as the Standard Webhooks specification describes it.
+// isSignedWith reports whether the delivery has a valid Standard Webhooks signature for the secret.
 func (d delivery) isSignedWith(secret string) bool {
 	key, isWebhookSecret := strings.CutPrefix(secret, "whsec_")
 	if !isWebhookSecret {
@@ -37,7 +37,7 @@ func (w *world) takeDeliveries() []delivery {
 	return taken
 }
 
-// checkWebhookSecrets has each webhook send a test event, and checks that no replaced secret has signed it.
+// checkWebhookSecrets sends a test event to each webhook and checks that it is not signed with a retired secret.
 func (t *turn) checkWebhookSecrets() {
 	for _, hook := range t.now.resources["webhook"] {
 		t.takeDeliveries()
@@ -54,7 +54,8 @@ func (t *turn) checkWebhookSecrets() {
 	}
 }
 
-// deliverWebhooks runs the leader's senders until the organization's webhooks have all events, and checks what they sent.
+// deliverWebhooks runs the leader's senders until all webhooks in the region have received their events, and checks the
+// deliveries.
 func (t *turn) deliverWebhooks() {
 	t.operation = "delivering webhooks"
 	t.trace = append(t.trace, "the webhooks of "+t.region.ID+" are delivered")

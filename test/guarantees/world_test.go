@@ -20,27 +20,27 @@ import (
 
 var do = api.Do
 
-// world is the system under test, and the model of it.
+// world holds the system under test and its model.
 type world struct {
 	t             *testing.T
-	level         uint64 // of the ledgers
+	level         uint64 // level of both ledgers
 	clock         fsmtest.Clock
 	dns           *dnstest.Server
 	provider      *oidctest.Provider
-	receiver      *httptest.Server // of webhooks
+	receiver      *httptest.Server // webhook receiver
 	loopback      http.Transport
-	clientDomains map[string]string // by client id: the domain whose people have an account there
+	clientDomains map[string]string // by client ID, the domain whose users can sign in with that client
 	regions       []*region
 	organizations []*organization
 
-	operation string // that is being checked
+	operation string // operation that is being checked
 	trace     []string
 	succeeded map[string]int
 	unique    int
 
 	mu            sync.Mutex
-	clientSecrets []string   // guarded by mu: client secrets that the provider got since the last check
-	deliveries    []delivery // guarded by mu: what the receiver got since they were last taken
+	clientSecrets []string   // guarded by mu; client secrets sent to the identity provider since the last check
+	deliveries    []delivery // guarded by mu; deliveries since the last call to takeDeliveries
 }
 
 // organization is the model of one organization.
@@ -48,25 +48,26 @@ type organization struct {
 	id, slug string
 	region   *region
 	people   []*person
-	backups  []string // in its region, since it arrived there
+	backups  []string // names of the backups taken since it was created in or moved to its current region
 
-	// now is the last observation. It stays while the organization is deleted.
+	// now is the latest observation. It is retained while the organization is deleted.
 	now       *observation
 	deleted   bool
-	lossy     bool            // it was deleted while no copy could be written
-	converted map[string]bool // users who may have kept their teams when they were taken from the identity provider
+	lossy     bool            // deleted while no copy could be saved
+	converted map[string]bool // users converted from or to SCIM, who may have kept their teams
 
 	credentials []*credential
-	browsers    map[string]*oidctest.Browser // by user id
+	browsers    map[string]*oidctest.Browser // by user ID
 	imported    []object                     // rows that an import accepted
 	model
 }
 
-// person is a name in the pool. Every value of a person contains their marker, so that the bytes can be searched for it.
+// A person is one of the identities that steps choose from. Every personal value contains the person's marker, so that
+// checks can search raw bytes for it.
 type person struct {
 	organization *organization
 	name, domain string
-	generation   int // rises when the person is erased, because their values must not be sent again
+	generation   int // incremented on erasure, because erased values must not be sent again
 }
 
 func (o *organization) markerPrefix() string { return "zq" + o.slug + "-" }
@@ -79,7 +80,8 @@ func (p *person) email() string { return p.marker() + "@" + p.domain }
 
 func (p *person) otherEmail() string { return p.marker() + ".new@" + p.domain }
 
-// referenceID has no marker, because it stays in the event user.erased. All organizations use the same ones.
+// referenceID returns the person's reference ID. It contains no marker, because it remains in the user.erased event.
+// All organizations use the same reference IDs.
 func (p *person) referenceID() string { return fmt.Sprint("ref-", p.name, p.generation) }
 
 func (o *organization) domains() []string {
@@ -104,7 +106,7 @@ func newWorld(t *testing.T, level uint64) *world {
 
 var dnsServers sync.Map // by test
 
-// sharedDNS returns one name server for all runs of a test, because it stops only with the test.
+// sharedDNS returns a DNS server that all runs of a test share, because a server stops only when the test ends.
 func sharedDNS(t *testing.T) *dnstest.Server {
 	start, _ := dnsServers.LoadOrStore(t, sync.OnceValue(func() *dnstest.Server { return dnstest.New(t) }))
 	return start.(func() *dnstest.Server)()
@@ -136,7 +138,7 @@ func (w *world) advance(d time.Duration) {
 	}
 }
 
-// sweep applies a command without an effect, because expired records are removed only when an entry is applied.
+// sweep applies a no-op command in each region, because expired records are removed only when an entry is applied.
 func (w *world) sweep() {
 	for _, r := range w.regions {
 		r.ledger.MustApply("", &command.RaiseLevel{Level: w.level})
@@ -150,7 +152,7 @@ func (w *world) otherRegion(r *region) *region {
 	return w.regions[0]
 }
 
-// populate creates two organizations with one of everything.
+// populate creates two organizations with a basic set of resources.
 func (w *world) populate() {
 	w.operation = "setup"
 	for _, r := range w.regions {
@@ -177,7 +179,7 @@ func (w *world) newOrganization(slug string) *organization {
 		"phone": object{"may_change": true},
 	}).json().id()
 	admin := func(row api.Spec, body any, ids ...string) object {
-		w.advance(time.Second) // Observations sort by the time of creation.
+		w.advance(time.Second) // Observations sort resources by creation time.
 		return w.admin(o.region, row, body, append([]string{o.id}, ids...)...).json()
 	}
 	for _, domain := range o.domains() {
@@ -208,7 +210,7 @@ func (w *world) newOrganization(slug string) *organization {
 
 // backUp takes a backup of a region.
 func (w *world) backUp(r *region) {
-	w.advance(time.Second) // A backup is named after its second.
+	w.advance(time.Second) // Backup names have a resolution of one second.
 	progress := w.admin(r, do.CreateBackup.Spec, nil).lines()
 	name := progress[len(progress)-1].object("backup").str("name")
 	for _, o := range w.organizations {

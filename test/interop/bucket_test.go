@@ -25,11 +25,11 @@ import (
 	"domicile/test/region"
 )
 
-// bucket is one of an S3 server, which keeps each object as a file.
+// A bucket is a bucket on a local S3 server that stores each object as a file.
 type bucket struct {
 	address    string
-	client     *minio.Client // of the test, for setting up and looking
-	secretFile string        // file
+	client     *minio.Client // used by the test to set up and inspect the bucket
+	secretFile string        // path of the file that contains the secret key
 	stop       func()
 }
 
@@ -89,7 +89,7 @@ func (b *bucket) configure(_ int, c *config.Config) {
 	c.Backup = config.Backup{To: "s3://backups/us", S3: config.S3{Endpoint: "http://" + b.address, AccessKey: accessKey, SecretKeyFile: b.secretFile}}
 }
 
-// TestBackup_writesToBucket: the region backs up to a bucket by itself, and what is there restores.
+// The region backs up to a bucket automatically, and the backup passes verification.
 func TestBackup_writesToBucket(t *testing.T) {
 	objects := filepath.Join(us.Dir, "s3", "backups", "us", "us-*.backup")
 	for deadline := time.Now().Add(time.Minute); ; time.Sleep(200 * time.Millisecond) {
@@ -109,7 +109,7 @@ func TestBackup_writesToBucket(t *testing.T) {
 	}
 }
 
-// All disks are lost, and the region comes back from a bucket with Object Lock by the commands of the manual.
+// After all disks are lost, the commands in the manual restore the region from a bucket with Object Lock.
 func TestBackup_restoresFromBucketWithObjectLock(t *testing.T) {
 	b, err := startBucket(t.TempDir())
 	if err != nil {
@@ -156,7 +156,7 @@ func TestBackup_restoresFromBucketWithObjectLock(t *testing.T) {
 	}
 }
 
-// A backup above 16 MiB is uploaded in several parts, and the server verifies the checksum of each.
+// A backup larger than 16 MiB is uploaded in several parts, and the server verifies the checksum of each part.
 func TestBackup_uploadsMultipartWithObjectLock(t *testing.T) {
 	b, err := startBucket(t.TempDir())
 	if err != nil {
@@ -195,7 +195,7 @@ func TestBackup_uploadsMultipartWithObjectLock(t *testing.T) {
 	}
 }
 
-// observingTransport is a transport that shows each request to a function.
+// observingTransport is a transport that passes each request to a function before sending it.
 type observingTransport func(*http.Request)
 
 func (o observingTransport) RoundTrip(r *http.Request) (*http.Response, error) {

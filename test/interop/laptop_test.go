@@ -17,12 +17,12 @@ import (
 	"domicile/test/region"
 )
 
-// devInstance is a `domicile dev`, as a developer has it in the first hour.
+// A devInstance is a `domicile dev` process with its demo data.
 type devInstance struct {
 	dev.Manifest
 	dir     string
 	base    int
-	process *exec.Cmd // nil: it does not run
+	process *exec.Cmd // nil if not running
 }
 
 func newDevInstance(t *testing.T) *devInstance {
@@ -54,24 +54,24 @@ func (d *devInstance) stop() {
 	}
 }
 
-// runCLI runs a command of the manual, in the region us.
+// runCLI runs a domicile command against the us region.
 func (d *devInstance) runCLI(t *testing.T, args ...string) {
 	t.Helper()
 	check(t, region.Run(t.Context(), os.Getenv("DOMICILE_BINARY"), append(args, "--dev", d.dir)...))
 }
 
-// operator is the operator's API of a region: 0 is us, 1 is eu.
+// operator returns a client for the operator API of region n, where 0 is us and 1 is eu.
 func (d *devInstance) operator(n int) region.API {
 	return region.API{Client: us.Client, Base: d.Regions[n].URL + "/api/v1", Token: d.Regions[n].OperatorToken}
 }
 
-// scim is what the identity provider of Acme has.
+// scim returns a client for Acme's SCIM endpoint.
 func (d *devInstance) scim() region.API {
 	acme := d.Regions[0].Organizations[0]
 	return region.API{Client: us.Client, Base: acme.SCIM.Base, Token: acme.SCIM.Token}
 }
 
-// userID returns the id of one of Acme's people.
+// userID returns the ID of the Acme user with the given login name.
 func (d *devInstance) userID(t *testing.T, login string) string {
 	t.Helper()
 	var found struct{ Resources []struct{ ID string } }
@@ -82,7 +82,8 @@ func (d *devInstance) userID(t *testing.T, login string) string {
 	return found.Resources[0].ID
 }
 
-// newUser returns one with the demo password. Like a browser, it finds us.localhost on loopback; it goes nowhere else.
+// newUser returns a browserUser with the demo password. It dials only the loopback address, so us.localhost resolves as
+// it does in a browser.
 func (d *devInstance) newUser(login string) *browserUser {
 	u := newBrowserUser(login)
 	u.fields["password"] = d.IdP.Users[0].Password

@@ -11,7 +11,7 @@ import (
 	"domicile/test/example"
 )
 
-// TestRecipes_linkEachUserToOneRow: link.sql gives a person one row however many requests come at once, and fails as its page in the manual says.
+// link.sql assigns each user exactly one row, even under concurrent requests, and fails as the manual describes.
 func TestRecipes_linkEachUserToOneRow(t *testing.T) {
 	database := example.StartDatabase(t)
 	userOf := func(issuer, subject, customer, email string) string {

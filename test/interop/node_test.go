@@ -10,14 +10,14 @@ import (
 	"testing"
 )
 
-// program is a Node.js program of this suite that runs.
+// A program is a running Node.js script of this suite.
 type program struct {
 	in    io.WriteCloser
 	lines *bufio.Scanner
 	stop  func()
 }
 
-// startProgram runs a program with one JSON argument.
+// startProgram starts a Node.js script with one JSON argument.
 func startProgram(t *testing.T, file string, argument any) *program {
 	t.Helper()
 	raw, err := json.Marshal(argument)
@@ -46,7 +46,7 @@ func startProgram(t *testing.T, file string, argument any) *program {
 	return p
 }
 
-// readLine reads the next line that the program prints.
+// readLine returns the next line that the program prints.
 func (p *program) readLine(t *testing.T) string {
 	t.Helper()
 	if !p.lines.Scan() {

@@ -13,7 +13,8 @@ import (
 
 const secret = "an-interop-secret-of-forty-characters-00"
 
-// certifiedProvider runs the certified provider with one client, whose callback is known only once the connection exists.
+// certifiedProvider runs the certified OpenID provider with one client. The client's redirect URI is known only after
+// the connection has been created, so tests set it and then call restart.
 type certifiedProvider struct {
 	port         int
 	issuer       string
@@ -40,8 +41,8 @@ func (c *certifiedProvider) restart(t *testing.T) {
 	}
 }
 
-// Every way to authenticate at the token endpoint, every signing algorithm, claims in the token or at userinfo only, both
-// ways to answer.
+// The cases cover every token endpoint authentication method, every signing algorithm, claims in the ID token or only
+// at userinfo, and both response modes.
 func TestCertifiedProvider_signsInAndOut(t *testing.T) {
 	tests := []struct {
 		name, auth, algorithm, mode string
@@ -82,7 +83,7 @@ func TestCertifiedProvider_signsInAndOut(t *testing.T) {
 			}
 			eventually(t, "ada is signed in", func(n *region.Node) bool { return sessionLogin(t, ada, n) == "ada" })
 
-			// Signed out at the provider: the back channel ends the session on every node.
+			// Signing out at the identity provider ends the session on every node through back-channel logout.
 			ada.submitAll = true
 			end := ada.browse(t, provider.issuer+"/session/end?"+url.Values{"client_id": {"domicile"}}.Encode())
 			if end.status >= 400 {
@@ -98,8 +99,8 @@ func TestCertifiedProvider_signsInAndOut(t *testing.T) {
 	}
 }
 
-// Signing out here goes on to the provider (RP-Initiated Logout), which then knows nobody any more and sends the browser
-// back.
+// Signing out of the region redirects to the identity provider (RP-Initiated Logout), which ends its own session and
+// redirects back.
 func TestCertifiedProvider_supportsRPInitiatedLogout(t *testing.T) {
 	client := map[string]any{"client_id": "domicile", "client_secret": secret, "redirect_uris": []string{"http://127.0.0.1/none"}}
 	provider := newCertifiedProvider(t, client, false)
@@ -121,8 +122,8 @@ func TestCertifiedProvider_supportsRPInitiatedLogout(t *testing.T) {
 	eventually(t, "ada is signed out", func(n *region.Node) bool { return sessionLogin(t, ada, n) == "" })
 }
 
-// What an application demands goes on to the provider, which authenticates the person again, and so does its logout, which comes
-// back to the application.
+// An application's prompt=login is forwarded to the identity provider, which authenticates the user again. The
+// application's logout is also forwarded, and ends back at the application.
 func TestCertifiedProvider_receivesApplicationPromptAndLogout(t *testing.T) {
 	client := map[string]any{
 		"client_id": "domicile", "client_secret": secret, "redirect_uris": []string{"http://127.0.0.1/none"}, "require_auth_time": true,
@@ -136,7 +137,7 @@ func TestCertifiedProvider_receivesApplicationPromptAndLogout(t *testing.T) {
 
 	ada, shop := newBrowserUser("ada"), newApplication(t, "shop")
 	first := authTime(t, shop.signIn(t, ada, nil))
-	for time.Now().Unix() <= first { // the claim has seconds
+	for time.Now().Unix() <= first { // auth_time has a resolution of one second
 		time.Sleep(20 * time.Millisecond)
 	}
 	if second := authTime(t, shop.signIn(t, ada, nil)); second != first {
@@ -158,7 +159,7 @@ func TestCertifiedProvider_receivesApplicationPromptAndLogout(t *testing.T) {
 	}
 }
 
-// authTime is when a person authenticated, in Unix seconds.
+// authTime returns the auth_time claim in Unix seconds.
 func authTime(t *testing.T, got signInResult) int64 {
 	t.Helper()
 	seconds, ok := got.Claims["auth_time"].(float64)

@@ -22,7 +22,7 @@ import (
 	"domicile/test/region"
 )
 
-// recipe is an example application that runs once for each region, both with the same users table.
+// A recipe is an example application with one instance for each region. Both instances share a users table.
 type recipe struct {
 	name, us, eu string
 	database     *postgres.Server
@@ -41,8 +41,8 @@ func (r recipe) sql(t *testing.T, statement string) []int64 {
 	return ids
 }
 
-// TestRecipes runs the applications of docs/recipes against `domicile dev`. In their tables Acme is customer 1. Ada has row 1, Alan row 2
-// with an old address, and row 3 has an address that is in none of Acme's domains.
+// TestRecipes runs the applications of docs/recipes against `domicile dev`. In their tables, Acme is customer 1. Ada
+// has row 1, Alan has row 2 with an outdated email address, and row 3 has an address outside Acme's domains.
 func TestRecipes(t *testing.T) {
 	d := newDevInstance(t)
 	d.runCLI(t, "org", "update", "acme", "--reference-id", "1")
@@ -63,7 +63,7 @@ func TestRecipes(t *testing.T) {
 			t.Run(what+"/"+r.name, func(t *testing.T) { test(t, r) })
 		}
 	}
-	// signInToAll returns a browser that is signed in to all of them.
+	// signInToAll returns a user who is signed in to all applications.
 	signInToAll := func(t *testing.T, login, row string) *browserUser {
 		u := d.newUser(login)
 		for _, r := range recipes {
@@ -72,7 +72,7 @@ func TestRecipes(t *testing.T) {
 		return u
 	}
 
-	// The rows are not linked yet, which is when they could be taken.
+	// The rows are not linked yet, so this is when an impostor could claim them.
 	createImpostors(t, d)
 	each("the other region takes no row", func(t *testing.T, r recipe) {
 		d.newUser("ada").openAndClick(t, r.eu, "Sign in").wantText(t, "User 100: ada@acme.example", "Organization: Impostors")
@@ -189,8 +189,8 @@ func TestRecipes(t *testing.T) {
 	each("sessions go on afterwards", func(t *testing.T, r recipe) { ada.browse(t, r.us).wantText(t, "User 1:") })
 }
 
-// createImpostors makes an organization in eu that is another customer and has Acme's domain. One of its people has Ada's address, verified,
-// and one has the reference id of Alan's row.
+// createImpostors creates an organization in eu that belongs to another customer but has Acme's domain. One of its
+// users has Ada's email address, marked as verified, and another has the reference ID of Alan's row.
 func createImpostors(t *testing.T, d *devInstance) {
 	t.Helper()
 	var users []oidctest.User
@@ -215,14 +215,13 @@ func createImpostors(t *testing.T, d *devInstance) {
 	setReferenceID(t, eu, path, provision(t, scim, "eve", "eve@acme.example"), "2")
 }
 
-// setReferenceID gives a person a reference id.
 func setReferenceID(t *testing.T, operator region.API, organization, userID, id string) {
 	t.Helper()
 	users := []map[string]any{{"id": userID, "reference_id": id}}
 	check(t, operator.Do(t.Context(), http.MethodPut, organization+"/reference-ids", map[string]any{"users": users}, nil))
 }
 
-// replaceAttribute changes an attribute of one of Acme's people, as the identity provider does.
+// replaceAttribute changes an attribute of an Acme user over SCIM.
 func replaceAttribute(t *testing.T, d *devInstance, login, attribute string, value any) {
 	t.Helper()
 	check(t, d.scim().Do(t.Context(), http.MethodPatch, "/Users/"+d.userID(t, login), map[string]any{
@@ -231,7 +230,7 @@ func replaceAttribute(t *testing.T, d *devInstance, login, attribute string, val
 	}, nil))
 }
 
-// runNPM runs a script of an example to its end.
+// runNPM runs npm in the directory of an example and waits for it to exit.
 func runNPM(t *testing.T, name string, env []string, args ...string) {
 	t.Helper()
 	command := exec.CommandContext(t.Context(), "npm", args...)
@@ -246,13 +245,13 @@ var (
 	markup  = regexp.MustCompile(`(?s)<script.*?</script>|<[^>]*>`)
 )
 
-// openAndClick opens a page, and walks on from its link or button with a label.
+// openAndClick opens a page, clicks the link or button with the given label, and continues like browse.
 func (u *browserUser) openAndClick(t *testing.T, address, label string) page {
 	t.Helper()
 	return u.click(t, u.browse(t, address), label)
 }
 
-// click is press on a page that is open already.
+// click is like openAndClick for a page that is already open.
 func (u *browserUser) click(t *testing.T, current page, label string) page {
 	t.Helper()
 	for _, link := range linkTag.FindAllStringSubmatch(current.body, -1) {
@@ -265,7 +264,7 @@ func (u *browserUser) click(t *testing.T, current page, label string) page {
 		t.Fatalf("no %q at %s: %s", label, current.url, current.text())
 	}
 	var body bytes.Buffer
-	parts := multipart.NewWriter(&body) // the actions of Next.js take nothing else
+	parts := multipart.NewWriter(&body) // Next.js server actions accept only multipart forms
 	for _, input := range inputTag.FindAllStringSubmatch(form[2], -1) {
 		if a := parseAttributes(input[1]); a["name"] != "" {
 			check(t, parts.WriteField(a["name"], a["value"]))

@@ -14,7 +14,7 @@ import (
 	"domicile/test/region"
 )
 
-// us is the region that all tests share, of three node processes.
+// us is the three-node region that all tests share.
 var us *region.Region
 
 func TestMain(m *testing.M) { os.Exit(run(m)) }
@@ -45,10 +45,11 @@ func run(m *testing.M) int {
 	return m.Run()
 }
 
-// tenant is an organization with people.
+// A tenant is an organization in the shared region.
 type tenant struct{ region.Organization }
 
-// newTenant makes an organization whose people are provisioned; its domain is one that no other test uses at the same time.
+// newTenant creates an organization and provisions the given users. All tenants use the domain acme.example, so only
+// one can exist at a time.
 func newTenant(t *testing.T, slug string, logins ...string) *tenant {
 	t.Helper()
 	o, err := us.NewOrganization(t.Context(), us.Nodes[0], slug, "", "acme.example")
@@ -70,7 +71,7 @@ func (o *tenant) provision(t *testing.T, login string) string {
 	return provision(t, o.ProvisioningAPI(us.Nodes[1]), login, login+"@acme.example")
 }
 
-// provision makes a person with a user name at acme.example, and returns their id.
+// provision creates a user with a user name at acme.example, and returns the user ID.
 func provision(t *testing.T, scim region.API, login, email string) string {
 	t.Helper()
 	var created struct {
@@ -86,13 +87,13 @@ func provision(t *testing.T, scim region.API, login, email string) string {
 	return created.ID
 }
 
-// connection is what the administration API says of a connection.
+// connection is a connection as returned by the administration API.
 type connection struct {
 	ID          string `json:"id"`
 	RedirectURI string `json:"redirect_uri"`
 }
 
-// connect makes a connection to a provider that answers at issuer.
+// connect creates a connection to an identity provider.
 func (o *tenant) connect(t *testing.T, fields map[string]any) connection {
 	t.Helper()
 	var created connection
@@ -102,7 +103,7 @@ func (o *tenant) connect(t *testing.T, fields map[string]any) connection {
 	return created
 }
 
-// sessionLogin tells who a visitor is to a node, "" for nobody.
+// sessionLogin returns the login name of the user's session at a node, or "" if the user is not signed in.
 func sessionLogin(t *testing.T, u *browserUser, node *region.Node) string {
 	t.Helper()
 	status, body, err := u.get(t.Context(), node.URL+"/api/v1/session")
@@ -123,7 +124,7 @@ func sessionLogin(t *testing.T, u *browserUser, node *region.Node) string {
 	return strings.TrimSuffix(session.User.UserName, "@acme.example")
 }
 
-// eventually waits until something holds on every node.
+// eventually waits until a condition holds on every node.
 func eventually(t *testing.T, what string, holds func(*region.Node) bool) {
 	t.Helper()
 	until := time.Now().Add(10 * time.Second)
@@ -137,7 +138,7 @@ func eventually(t *testing.T, what string, holds func(*region.Node) bool) {
 	}
 }
 
-// freePort returns a port that nobody listens on.
+// freePort returns an unused TCP port.
 func freePort(t *testing.T) int {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")

@@ -9,13 +9,13 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// Where the application is: nobody listens there.
+// URLs of the application. Nothing listens on them.
 const (
 	callbackURI   = "http://127.0.0.1:9/callback"
 	postLogoutURI = "http://127.0.0.1:9/bye"
 )
 
-// application is one of the operator's.
+// An application is an OpenID Connect client that the operator has registered.
 type application struct {
 	ID     string `json:"id"`
 	Secret string `json:"client_secret"`
@@ -31,14 +31,15 @@ func newApplication(t *testing.T, name string) application {
 	return created
 }
 
-// signInResult is what an application learns of a person.
+// signInResult is the data that an application receives about a user.
 type signInResult struct {
 	Claims   map[string]any `json:"claims"`
 	Userinfo map[string]any `json:"userinfo"`
-	Logout   string         `json:"logout"` // where to send the person to sign out
+	Logout   string         `json:"logout"` // URL that signs the user out
 }
 
-// signIn has a stock client library of another language sign a visitor in, with more parameters of the request.
+// signIn signs a user in with an off-the-shelf Node.js client library. The parameters are added to the authorization
+// request.
 func (a application) signIn(t *testing.T, u *browserUser, parameters map[string]string) (got signInResult) {
 	t.Helper()
 	client := startProgram(t, "client.mjs", map[string]any{
@@ -56,7 +57,8 @@ func (a application) signIn(t *testing.T, u *browserUser, parameters map[string]
 	return got
 }
 
-// A stock client signs a person in through our provider face, with discovery, PKCE, our keys and userinfo.
+// An off-the-shelf client signs a user in through the region's OpenID provider, using discovery, PKCE, the key set and
+// userinfo.
 func TestThirdPartyClient_signsIn(t *testing.T) {
 	idp, err := oidctest.New(oidctest.Config{
 		Users:   []oidctest.User{{Subject: "sub-ada", Email: "ada@acme.example", EmailVerified: true, Name: "ada", Password: "verysecure"}},

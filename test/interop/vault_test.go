@@ -12,9 +12,10 @@ import (
 	"domicile/test/region"
 )
 
-// TestKeyring_loadsFromVault: a node runs with a key ring that only Vault has, by the lines of docs/operations.md, and says why it cannot without.
+// A node runs with a key ring that is stored only in Vault, set up as in docs/operations.md. Without access to Vault,
+// the node exits and logs the reason.
 func TestKeyring_loadsFromVault(t *testing.T) {
-	addresses, err := port.Free(2) // Vault takes the next port too
+	addresses, err := port.Free(2) // Vault also uses the next port
 	check(t, err)
 	t.Setenv("VAULT_ADDR", "http://"+addresses[0])
 	t.Setenv("VAULT_TOKEN", "of-this-run")

@@ -14,12 +14,12 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// browserUser is a person at a browser: it follows redirects and fills every form with what it knows.
+// A browserUser simulates a user with a browser. It follows redirects and fills in forms with the values in fields.
 type browserUser struct {
 	browser   *oidctest.Browser
-	fields    map[string]string // what to type, by field
-	stopAt    string            // a prefix: the walk ends before it goes there
-	submitAll bool              // forms that ask for nothing are sent too: to sign out, say
+	fields    map[string]string // values to enter, by field name
+	stopAt    string            // browse stops before it requests a URL with this prefix
+	submitAll bool              // also submit forms that need no input, such as a sign-out confirmation
 }
 
 func newBrowserUser(login string) *browserUser {
@@ -28,7 +28,7 @@ func newBrowserUser(login string) *browserUser {
 	}}
 }
 
-// page is where a walk ended.
+// A page is the response at which browse stopped.
 type page struct {
 	url    *url.URL
 	status int
@@ -42,13 +42,13 @@ var (
 	attribute = regexp.MustCompile(`([\w-]+)\s*=\s*(?:"([^"]*)"|'([^']*)')`)
 )
 
-// browse opens an address and goes on until a page has no form that was not filled yet.
+// browse opens a URL, then follows redirects and submits forms until it reaches a page that has no new form to submit.
 func (u *browserUser) browse(t *testing.T, address string) page {
 	t.Helper()
 	return u.browseFrom(t, u.newRequest(t, http.MethodGet, address, nil))
 }
 
-// browseFrom is walk from any request.
+// browseFrom is like browse, but starts with an arbitrary request.
 func (u *browserUser) browseFrom(t *testing.T, request *http.Request) page {
 	t.Helper()
 	seen := map[string]bool{}
@@ -115,10 +115,10 @@ func resolve(t *testing.T, base *url.URL, reference string) string {
 	return target.String()
 }
 
-// fillForm reads the first form of a page that asks for something, filled.
+// fillForm fills in the first form of a page, and reports whether the form should be submitted.
 func (u *browserUser) fillForm(body string) (action string, fields url.Values, ok bool) {
 	found := formTag.FindStringSubmatch(body)
-	if found == nil || parseAttributes(found[1])["action"] == "/language" { // every page has that one
+	if found == nil || parseAttributes(found[1])["action"] == "/language" { // every page has the language form
 		return "", nil, false
 	}
 	fields, submit, pressed := url.Values{}, u.submitAll, false
@@ -146,7 +146,7 @@ func parseAttributes(tag string) map[string]string {
 	return list
 }
 
-// get asks for one page with the visitor's cookies.
+// get requests a single page with the user's cookies.
 func (u *browserUser) get(ctx context.Context, address string) (int, string, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
 	if err != nil {

@@ -14,7 +14,8 @@ import (
 	"domicile/test/region"
 )
 
-// A provider in Go whose issuer ends with a slash, with at_hash, c_hash and azp, and without RFC 9207.
+// This identity provider is written in Go. Its issuer ends with a slash, its ID tokens have at_hash, c_hash and azp,
+// and it does not support RFC 9207.
 func TestZitadelProvider_signsIn(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -43,7 +44,7 @@ func TestZitadelProvider_signsIn(t *testing.T) {
 	server.Start()
 	t.Cleanup(server.Close)
 
-	// The authority as an administrator types it, without the slash.
+	// Omit the trailing slash of the issuer, as an administrator would.
 	conn := tenant.connect(t, map[string]any{"issuer": issuer[:len(issuer)-1], "client_id": "domicile", "client_secret": secret})
 	serve(conn.RedirectURI)
 	status, raw, err := region.Call(t.Context(), us.Client, http.MethodPost, o.SCIM(us.Nodes[2])+"/Users", o.Token, "application/scim+json", map[string]any{

@@ -7,8 +7,9 @@ import (
 	"sync"
 )
 
-// A process takes its ports from one block, which it holds by listening on the first port until it ends. So packages that are tested at the same
-// time never share one. The last block ends where `domicile dev` is tested, far below the ports of outgoing connections.
+// Each process allocates ports from one block, which it reserves by listening on the block's first port until it exits.
+// Packages that are tested concurrently therefore never share a port. The last block ends where the ports for tests of
+// `domicile dev` begin, far below the ephemeral range.
 const (
 	first     = 10_000
 	last      = 20_000
@@ -19,10 +20,10 @@ var block struct {
 	sync.Mutex
 	holder net.Listener
 	start  int
-	next   int // how many ports were given out; the block begins again at its end
+	next   int // number of ports tried so far; allocation wraps around at the end of the block
 }
 
-// Free returns loopback addresses that nobody listens on.
+// Free returns count unused loopback addresses.
 func Free(count int) ([]string, error) {
 	block.Lock()
 	defer block.Unlock()
@@ -46,7 +47,8 @@ func Free(count int) ([]string, error) {
 	return addresses, nil
 }
 
-// DevBase finds the first of 300 ports for `domicile dev`, of which those that it uses first are free.
+// DevBase returns the first port of a range of 300 ports for `domicile dev`, searching upward from the given port. It
+// checks only the ports that `domicile dev` uses initially.
 func DevBase(from int) (int, error) {
 	for base := from; base < 32_000; base += 300 {
 		free := true

@@ -1,2 +1,3 @@
-// Package postgres runs a real PostgreSQL server for tests, in a temporary directory. It listens on a unix socket there, and never on a port.
+// Package postgres runs a real PostgreSQL server in a temporary directory for tests. The server listens only on a Unix
+// socket in that directory, not on a TCP port.
 package postgres

@@ -16,17 +16,18 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// Server is one with its files. The user postgres needs no password; all others do.
+// Server is a PostgreSQL server and its data directory. Every user except postgres needs a password.
 type Server struct {
 	bin, dir string
-	process  *exec.Cmd     // nil: it does not run
-	exited   chan struct{} // closed when that has ended
+	process  *exec.Cmd     // nil if not running
+	exited   chan struct{} // closed when the process has exited
 }
 
-// nobodyID runs the server in place of root, whom it refuses.
+// nobodyID is the user and group ID under which the server runs if the tests run as root. PostgreSQL does not run as
+// root.
 const nobodyID = 65534
 
-// New makes a server and starts it.
+// New creates and starts a server.
 func New(ctx context.Context) (*Server, error) {
 	found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/initdb")
 	if initdb, err := exec.LookPath("initdb"); err == nil {
@@ -35,7 +36,7 @@ func New(ctx context.Context) (*Server, error) {
 	if len(found) == 0 {
 		return nil, errors.New("there is no initdb: install PostgreSQL (make postgresql)")
 	}
-	dir, err := os.MkdirTemp("/tmp", "domicile-postgres-") // a socket's path is short, and nobody has to reach it
+	dir, err := os.MkdirTemp("/tmp", "domicile-postgres-") // the socket path must be short and accessible to nobodyID
 	if err != nil {
 		return nil, err
 	}
@@ -62,7 +63,7 @@ func (s *Server) create(ctx context.Context) error {
 	return s.Start(ctx)
 }
 
-// command is a program of the server, run by somebody who is not root.
+// command returns a command that runs a PostgreSQL program as a user other than root.
 func (s *Server) command(name string, args ...string) *exec.Cmd {
 	cmd := exec.Command(filepath.Join(s.bin, name), args...)
 	cmd.Dir, cmd.Env, cmd.SysProcAttr = s.dir, []string{"LC_ALL=C"}, &syscall.SysProcAttr{Pdeathsig: syscall.SIGQUIT}
@@ -78,18 +79,18 @@ func (s *Server) command(name string, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// URL is the address of a database for a user, who may be "name:password".
+// URL returns the connection URL for a user and a database. The user may have the form "name:password".
 func (s *Server) URL(user, database string) string {
 	return "postgres://" + user + "@/" + database + "?port=5432&sslmode=disable&host=" + url.QueryEscape(s.dir)
 }
 
-// Start starts the server, and waits until it has recovered.
+// Start starts the server and waits until it accepts connections.
 func (s *Server) Start(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	for {
 		select {
-		case <-s.exited: // it refuses to start until the processes of a killed one are gone
+		case <-s.exited: // startup fails until all processes of a killed server have exited, so retry
 			s.process = nil
 		default:
 		}
@@ -116,7 +117,7 @@ func (s *Server) launch() error {
 		return err
 	}
 	defer log.Close()
-	// Tests kill processes, not machines, so nothing is lost without fsync.
+	// Tests kill processes, not machines, so turning off fsync loses no data.
 	cmd := s.command("postgres", "-D", "data", "-k", s.dir, "-c", "listen_addresses=", "-c", "fsync=off", "-c", "dynamic_shared_memory_type=mmap")
 	cmd.Stdout, cmd.Stderr = log, log
 	if err := cmd.Start(); err != nil {
@@ -131,12 +132,12 @@ func (s *Server) launch() error {
 	return nil
 }
 
-// Kill ends the server and all of its processes by SIGKILL.
+// Kill kills the server and all of its child processes with SIGKILL.
 func (s *Server) Kill() error {
-	if err := s.process.Process.Signal(syscall.SIGSTOP); err != nil { // so that it starts no more of them
+	if err := s.process.Process.Signal(syscall.SIGSTOP); err != nil { // keep it from starting new children
 		return err
 	}
-	// Each leads a process group of its own.
+	// Each child has its own process group, so the children must be killed one by one.
 	all, _ := filepath.Glob("/proc/[0-9]*/status")
 	for _, file := range all {
 		if status, _ := os.ReadFile(file); strings.Contains(string(status), fmt.Sprintf("\nPPid:\t%d\n", s.process.Process.Pid)) {

@@ -15,15 +15,17 @@ import (
 	"domicile/internal/api"
 )
 
-// teamMembers are teams by id, with the people in them.
+// teamMembers maps each team ID to the set of its members' user IDs.
 type teamMembers map[string]map[string]bool
 
-// sampleSize is of how many people every node is asked for the whole access.
+// sampleSize is the approximate number of users whose access is checked on each node.
 const sampleSize = 50
 
-// CompareAccess compares the teams that each node derives, with their member counts and the access of some people, with what the identity
-// provider's groups say: each is a team of its active members. The organization's rules are those that it began with, nothing was given by
-// hand, and nobody writes. It returns how many teams there are.
+// CompareAccess checks that every node derives one team from each SCIM group, containing the group's active members. It
+// compares the member counts of all teams and the access of a sample of users, and returns the number of teams.
+//
+// The organization must have the default group mappings and no manual assignments, and there must be no concurrent
+// writes.
 func (r *Region) CompareAccess(ctx context.Context, o Organization) (int, error) {
 	want, userIDs, err := r.expectedTeams(ctx, o)
 	if err != nil {
@@ -37,7 +39,7 @@ func (r *Region) CompareAccess(ctx context.Context, o Organization) (int, error)
 	return len(want), nil
 }
 
-// expectedTeams reads groups and active people as the identity provider would.
+// expectedTeams reads the groups and users over SCIM, and returns the expected teams and the IDs of the active users.
 func (r *Region) expectedTeams(ctx context.Context, o Organization) (teamMembers, []string, error) {
 	active := make(map[string]bool)
 	err := r.forEachResource(ctx, o, "/Users", "active", func(raw json.RawMessage) error {
@@ -75,7 +77,7 @@ func (r *Region) expectedTeams(ctx context.Context, o Organization) (teamMembers
 	return teams, slices.Sorted(maps.Keys(active)), err
 }
 
-// forEachResource reads a list of SCIM resources, with one attribute of each beside its id.
+// forEachResource calls visit for each resource in a SCIM list. It requests only the ID and the given attribute.
 func (r *Region) forEachResource(ctx context.Context, o Organization, path, attribute string, visit func(json.RawMessage) error) error {
 	for read := 0; ; {
 		query := url.Values{"startIndex": {fmt.Sprint(read + 1)}, "count": {"500"}, "attributes": {"id," + attribute}}
@@ -122,7 +124,7 @@ func (r *Region) compareTeams(ctx context.Context, node *Node, o Organization, w
 	return nil
 }
 
-// compareUsers asks about some people, evenly spread.
+// compareUsers checks the role and teams of an evenly spaced sample of users.
 func (r *Region) compareUsers(ctx context.Context, node *Node, o Organization, want teamMembers, userIDs []string) error {
 	for i := 0; i < len(userIDs); i += max(1, len(userIDs)/sampleSize) {
 		var access api.UserAccess

@@ -21,20 +21,20 @@ func NewClient() *http.Client {
 	}
 }
 
-// Organization is an organization made for a test.
+// Organization is an organization that was created for a test.
 type Organization struct {
 	ID    string `json:"id"`
 	Slug  string `json:"slug"`
 	Token string `json:"-"` // a SCIM bearer token
 }
 
-// SCIM returns the organization's SCIM base URL at a node.
+// SCIM returns the organization's SCIM base URL at the given node.
 func (o Organization) SCIM(node *Node) string { return node.URL + "/scim/v2/" + o.ID }
 
-// ProvisioningAPI is what the organization's identity provider has of a node.
+// ProvisioningAPI returns a client for the organization's SCIM endpoint at the given node.
 func (o Organization) ProvisioningAPI(node *Node) API { return API{node.client, o.SCIM(node), o.Token} }
 
-// NewOrganization makes an organization with a SCIM token through the administration API of a node.
+// NewOrganization creates an organization and a SCIM token through the administration API of a node.
 func (r *Region) NewOrganization(ctx context.Context, node *Node, slug, profile string, domains ...string) (Organization, error) {
 	var o Organization
 	body := map[string]any{"slug": slug, "name": slug, "domains": append([]string{}, domains...), "scim": "active"}
@@ -58,22 +58,22 @@ func (r *Region) NewOrganization(ctx context.Context, node *Node, slug, profile 
 	return o, nil
 }
 
-// Admin calls the administration API of a node; a status of 300 or more is an error.
+// Admin calls the administration API of a node as the operator. It returns an error if the status is 300 or higher.
 func (r *Region) Admin(ctx context.Context, node *Node, method, path string, body, out any) error {
 	return r.AdminAPI(node).Do(ctx, method, path, body, out)
 }
 
-// AdminAPI is the operator's API at a node.
+// AdminAPI returns a client for the administration API of the given node that uses the operator token.
 func (r *Region) AdminAPI(node *Node) API { return API{r.Client, node.URL + "/api/v1", r.Operator} }
 
-// API is an address below which requests with a bearer token go.
+// API is a client that sends requests with a bearer token to paths under a base URL.
 type API struct {
 	Client      *http.Client
 	Base, Token string
 }
 
-// ApplyDevSettings decides for a new region what suits development and tests: a fresh organization and a token are all that SCIM needs, and nobody
-// is slowed down. What was decided since stays.
+// ApplyDevSettings configures a new region for development and tests. It activates SCIM for new organizations and turns
+// off the request rate limit. It does nothing if the region's settings have already been changed.
 func (a API) ApplyDevSettings(ctx context.Context) error {
 	var settings struct {
 		Version uint64 `json:"version"`
@@ -84,7 +84,8 @@ func (a API) ApplyDevSettings(ctx context.Context) error {
 	return a.Do(ctx, http.MethodPut, "/settings", map[string]any{"new_scim": "active", "request_rate": -1}, nil)
 }
 
-// Do sends a JSON request and reads the answer; a status of 300 or more is an error.
+// Do sends a JSON request and, unless out is nil, decodes the response into out. It returns an error if the status is
+// 300 or higher.
 func (a API) Do(ctx context.Context, method, path string, body, out any) error {
 	status, raw, err := Call(ctx, a.Client, method, a.Base+path, a.Token, "application/json", body)
 	if err != nil {
@@ -99,7 +100,7 @@ func (a API) Do(ctx context.Context, method, path string, body, out any) error {
 	return json.Unmarshal(raw, out)
 }
 
-// Call sends one JSON request with a bearer token and gives status and body.
+// Call sends a JSON request with a bearer token, and returns the status and body of the response.
 func Call(ctx context.Context, client *http.Client, method, url, token, contentType string, body any) (int, []byte, error) {
 	var payload io.Reader
 	if body != nil {

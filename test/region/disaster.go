@@ -26,7 +26,8 @@ func (r *Region) LoseAllDisks() error {
 	return nil
 }
 
-// AwaitUnready waits until the /readyz of every node fails with a text. A node that becomes ready is an error.
+// AwaitUnready waits until /readyz fails on every node with a response that contains text. It returns an error if a
+// node becomes ready.
 func (r *Region) AwaitUnready(ctx context.Context, text string) error {
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
@@ -44,8 +45,8 @@ func (r *Region) AwaitUnready(ctx context.Context, text string) error {
 	return nil
 }
 
-// RestoreAsDocumented follows the manual's section "Restore a backup" for nodes that wait after LoseAllDisks. It runs the commands that the
-// page has there, on the first node and without a terminal.
+// RestoreAsDocumented restores the region after LoseAllDisks by following the section "Restore a backup" in the given
+// page of the manual. It runs the section's commands on the first node, without a terminal.
 func (r *Region) RestoreAsDocumented(ctx context.Context, page string) error {
 	text, err := os.ReadFile(page)
 	if err != nil {

@@ -9,9 +9,9 @@ import (
 	"strings"
 )
 
-// FailDisk makes every second sync of a thread of the node fail with an input/output error from now on. bbolt syncs twice for
-// each change, so mostly the change is there, and the node is told that it is not. It needs Debian's strace, which ends with
-// the node.
+// FailDisk makes every second fdatasync call of each of the node's threads fail with an I/O error. Because bbolt syncs
+// twice per transaction, the change is usually on disk even though the node sees an error. FailDisk requires strace,
+// which exits when the node does.
 func (n *Node) FailDisk() error {
 	cmd := exec.Command("strace", "-f", "-p", strconv.Itoa(n.PID()), "-o", "/dev/null", "-e", "trace=fdatasync",
 		"-e", "inject=fdatasync:error=EIO:when=2+2")

@@ -1,4 +1,6 @@
-// Package region runs a region of real node processes for the development mode and the black-box tests, with its own certificates, configuration
-// files, data directories and sockets, created by the same commands that an operator uses.
-// It never accesses a node's internals: only its binary, listeners and signals.
+// Package region runs a region of real node processes for the development mode and for black-box tests. The region has
+// its own certificates, configuration files, data directories and sockets, and is set up with the same commands that an
+// operator uses.
+//
+// The package interacts with nodes only through the binary, their listeners and signals.
 package region

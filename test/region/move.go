@@ -7,7 +7,7 @@ import (
 	"domicile/internal/api"
 )
 
-// PrepareMove requests the move of an organization, and consents to it with a key that an owner creates.
+// PrepareMove requests the move of an organization, and consents to it with an API key that an owner creates.
 func (r *Region) PrepareMove(ctx context.Context, o Organization, to *Region) error {
 	var destination api.Destination
 	if err := to.AdminAPI(to.Nodes[0]).Do(ctx, http.MethodGet, "/destination", nil, &destination); err != nil {
@@ -25,7 +25,7 @@ func (r *Region) PrepareMove(ctx context.Context, o Organization, to *Region) er
 	return client.Do(ctx, http.MethodPost, path+"/move/consent", api.MoveConsent{Region: to.ID}, nil)
 }
 
-// MoveOrganization runs the operator's command once, at the nth node of both clusters.
+// MoveOrganization runs `domicile org move` once, against node n of both clusters.
 func (r *Region) MoveOrganization(ctx context.Context, o Organization, to *Region, n int) error {
 	return Run(ctx, r.Binary, "org", "move", o.ID, "--url", r.Nodes[n].URL, "--token-file", r.OperatorTokenFile(),
 		"--to-url", to.Nodes[n].URL, "--to-token-file", to.OperatorTokenFile())

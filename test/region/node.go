@@ -24,26 +24,27 @@ type Node struct {
 	Name string
 	URL  string // public listener
 	Ops  string // operations listener
-	Peer string // peer link, host:port, as others know it
+	Peer string // advertised peer address, as host:port
 
-	PeerListen string // where the peer link listens; differs from Peer behind a relay
+	PeerListen string // address of the peer listener; differs from Peer if relays are used
 
-	// OnUnexpectedExit hears of a process that ended without having been told to. nil: nobody does.
+	// OnUnexpectedExit, if not nil, is called when the process exits although Signal has not sent it SIGTERM or
+	// SIGKILL.
 	OnUnexpectedExit func(n *Node, exit error)
 
-	command []string // runs the binary
+	command []string // optional launcher, followed by the binary
 	dir     string
 	data    string
 	client  *http.Client
 
 	mu       sync.Mutex
 	cmd      *exec.Cmd
-	stopping bool // to end
+	stopping bool // SIGTERM or SIGKILL has been sent
 	done     chan struct{}
 	exit     error
 }
 
-// Status is what a node says about itself at /status.
+// Status is the response of a node's /status endpoint.
 type Status struct {
 	Node   string `json:"node"`
 	Role   string `json:"role"` // leader, follower, candidate
@@ -61,19 +62,19 @@ type Status struct {
 	} `json:"members"`
 }
 
-// SetBinary makes the node run another binary from its next start on.
+// SetBinary sets the binary that the node runs from its next start on.
 func (n *Node) SetBinary(binary string) { n.command[len(n.command)-1] = binary }
 
-// Data is the data directory that the node's configuration names.
+// Data returns the path of the node's data directory.
 func (n *Node) Data() string { return n.data }
 
-// Dir holds the node's configuration, log, traces and data.
+// Dir returns the directory that holds the node's configuration, log, traces and data.
 func (n *Node) Dir() string { return n.dir }
 
-// Log is the node's log file.
+// Log returns the path of the node's log file.
 func (n *Node) Log() string { return filepath.Join(n.dir, "log") }
 
-// Config is the node's configuration file.
+// Config returns the path of the node's configuration file.
 func (n *Node) Config() string { return filepath.Join(n.dir, "domicile.yaml") }
 
 // Start starts the process.
@@ -91,8 +92,8 @@ func (n *Node) Start() error {
 	args := slices.Concat(n.command[1:], []string{"serve", "--config", n.Config(), "--with-parent"})
 	cmd := exec.Command(n.command[0], args...)
 	cmd.Stdout, cmd.Stderr = log, log
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // Ctrl-C is for this process, which stops the nodes in order
-	if _, err := cmd.StdinPipe(); err != nil {            // held open for as long as this process lives
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // only this process receives Ctrl-C; it then stops the nodes gracefully
+	if _, err := cmd.StdinPipe(); err != nil {            // stays open until this process exits, which tells the node to exit too
 		return err
 	}
 	if err := cmd.Start(); err != nil {
@@ -115,7 +116,7 @@ func (n *Node) wait(cmd *exec.Cmd, done chan struct{}) {
 	}
 }
 
-// PID returns the process id, 0 when the node does not run.
+// PID returns the process ID, or 0 if the node is not running.
 func (n *Node) PID() int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -136,7 +137,7 @@ func (n *Node) Signal(s syscall.Signal) error {
 	return n.cmd.Process.Signal(s)
 }
 
-// Kill ends the process at once and waits for its end.
+// Kill kills the process and waits for it to exit.
 func (n *Node) Kill() error {
 	if err := n.Signal(syscall.SIGKILL); err != nil {
 		return err
@@ -145,15 +146,16 @@ func (n *Node) Kill() error {
 	return err
 }
 
-// stopTimeout is how long a node may take to end in order.
+// stopTimeout is how long a node may take to shut down gracefully.
 const stopTimeout = 40 * time.Second
 
-// Stop ends the process in order (SIGTERM), or by force when that takes too long, which is an error.
+// Stop shuts the process down gracefully with SIGTERM. If that takes too long, Stop kills the process and returns an
+// error.
 func (n *Node) Stop() error {
 	if err := n.Signal(syscall.SIGTERM); err != nil {
 		return err
 	}
-	_ = n.Signal(syscall.SIGCONT) // a frozen one has to go on to end
+	_ = n.Signal(syscall.SIGCONT) // a paused process must resume in order to exit
 	exit, err := n.Wait(stopTimeout)
 	if err != nil {
 		return errors.Join(err, n.Kill())
@@ -161,7 +163,8 @@ func (n *Node) Stop() error {
 	return exit
 }
 
-// Wait waits for the process to end and returns how it ended.
+// Wait waits for the process to exit and returns the result as exit. It returns a non-nil err if the process is still
+// running after the timeout.
 func (n *Node) Wait(timeout time.Duration) (exit, err error) {
 	n.mu.Lock()
 	done := n.done
@@ -176,13 +179,13 @@ func (n *Node) Wait(timeout time.Duration) (exit, err error) {
 	}
 }
 
-// Ready reports whether the node says that it is ready.
+// Ready reports whether the node's /readyz endpoint succeeds.
 func (n *Node) Ready(ctx context.Context) bool {
 	status, _, err := n.get(ctx, n.Ops+"/readyz")
 	return err == nil && status == http.StatusOK
 }
 
-// AwaitReady waits until the node says that it is ready.
+// AwaitReady waits until the node is ready. It returns an error if the process exits first.
 func (n *Node) AwaitReady(ctx context.Context) error {
 	for !n.Ready(ctx) {
 		if n.PID() == 0 {
@@ -203,7 +206,7 @@ func (n *Node) logTail() string {
 	return string(raw[max(0, len(raw)-4000):])
 }
 
-// Status asks the node about itself.
+// Status fetches the node's /status endpoint.
 func (n *Node) Status(ctx context.Context) (Status, error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
@@ -218,7 +221,7 @@ func (n *Node) Status(ctx context.Context) (Status, error) {
 	return s, json.Unmarshal(body, &s)
 }
 
-// Digest asks the node for the digest of its state.
+// Digest returns the node's current seq and the digest of its state.
 func (n *Node) Digest(ctx context.Context) (seq uint64, digest string, err error) {
 	status, body, err := n.get(ctx, n.Ops+"/digest")
 	if err != nil {

@@ -19,8 +19,8 @@ const (
 	ownerPassword = "owner"
 )
 
-// createKeyAsOwner returns a key that an owner of the organization has created. The owner, and the connection through which the owner signs in,
-// exist only during the call.
+// createKeyAsOwner returns an API key that an owner of the organization has created. The owner and the connection
+// through which the owner signs in exist only during the call.
 func (r *Region) createKeyAsOwner(ctx context.Context, o Organization, permission string) (key string, err error) {
 	provider, transport, err := r.startProvider()
 	if err != nil {
@@ -100,7 +100,8 @@ func (r *Region) startProvider() (*oidctest.Provider, http.RoundTripper, error) 
 	return provider, exposedTransport{cfg.Issuer, cfg.Addr}, err
 }
 
-// exposedTransport reaches an exposed provider at its loopback address. It also lets a browser keep the cookies of nodes that speak plain HTTP.
+// exposedTransport sends requests for an exposed identity provider to its loopback address. It also removes the Secure
+// attribute from cookies, so that a browser keeps the cookies of nodes that serve plain HTTP.
 type exposedTransport struct{ issuer, address string }
 
 func (t exposedTransport) RoundTrip(request *http.Request) (*http.Response, error) {

@@ -23,26 +23,28 @@ import (
 	"domicile/test/port"
 )
 
-// Options say what region to run. Binary and Dir are required.
+// Options configures a region. Binary and Dir are required.
 type Options struct {
 	Binary string // the domicile binary
-	Dir    string // where keys, configuration, data and logs go
+	Dir    string // directory for keys, configuration, data and logs
 	ID     string // "us" when empty
 	Size   int    // number of nodes; 3 when zero
 
-	// Configure changes a node's configuration before it is written; n counts from 0. nil: nothing.
+	// Configure, if not nil, modifies the configuration of node n before it is written. Nodes are numbered from 0.
 	Configure func(n int, c *config.Config)
-	// Hosts gives each node an IP address of its own, which turns the loopback-only development mode off. nil: all nodes
-	// are on loopback.
+	// Hosts gives each node its own IP address, which turns off the loopback-only development mode. If Hosts is nil,
+	// all nodes listen on loopback.
 	Hosts []string
-	// Port is followed by the ports of nodes on loopback: the first node has Port+1, and +11 for operations, +21 for its peers. 0: any
-	// that are free.
+	// Port is the base port for nodes on loopback. The first node uses Port+1 for its public listener, Port+11 for
+	// operations, and Port+21 for peers. If Port is 0, free ports are chosen.
 	Port int
-	// Relays leads the peer link over relays, so that Cut can cut a node off. It needs Linux, and all nodes on this machine.
+	// Relays routes peer connections through relays, so that Isolate can partition a node. It requires Linux, and all
+	// nodes must run on this machine.
 	Relays bool
-	// Launcher is the command line before the binary's own, that runs it where node n shall run. nil: none.
+	// Launcher, if not nil, returns a command prefix that runs the binary in the environment of node n.
 	Launcher func(n int) []string
-	// Expose makes an identity provider on a loopback address reachable for nodes that have Hosts, and returns its https URL.
+	// Expose makes an identity provider that listens on loopback reachable from nodes that use Hosts, and returns its
+	// HTTPS URL.
 	Expose func(address string) (string, error)
 }
 
@@ -53,14 +55,14 @@ type Region struct {
 	Operator string // the operator token
 	Client   *http.Client
 
-	relays *relays // nil: nodes talk to each other directly
+	relays *relays // nil if nodes connect to each other directly
 }
 
-// startTimeout bounds how long a region may take to become ready.
+// startTimeout is how long a region may take to become ready.
 const startTimeout = 60 * time.Second
 
-// Start makes the keys and configuration files, starts every node, waits until all are ready, and settles the region so that
-// a fresh organization and a token are all that SCIM needs, at any rate of requests.
+// Start creates the keys and configuration files, starts all nodes, and waits until they are ready. It then calls
+// ApplyDevSettings, so that SCIM works for new organizations without a rate limit.
 func Start(ctx context.Context, o Options) (*Region, error) {
 	r, err := Prepare(ctx, o)
 	if err != nil {
@@ -75,7 +77,7 @@ func Start(ctx context.Context, o Options) (*Region, error) {
 	return r, nil
 }
 
-// Prepare makes the configuration files anew, and the keys that are not there from an earlier time, and starts nothing.
+// Prepare rewrites the configuration files and creates any missing keys. It does not start the nodes.
 func Prepare(ctx context.Context, o Options) (*Region, error) {
 	if o.ID == "" {
 		o.ID = "us"
@@ -133,10 +135,10 @@ func (r *Region) writeFiles(ctx context.Context) error {
 // PKI returns the path of one of the region's key files.
 func (r *Region) PKI(file string) string { return filepath.Join(r.Dir, "pki", file) }
 
-// OperatorTokenFile is the path of the operator's token.
+// OperatorTokenFile returns the path of the file that contains the operator token.
 func (r *Region) OperatorTokenFile() string { return filepath.Join(r.Dir, "operator-token") }
 
-// LoadOrCreateSecret reads a secret, or makes it and its file.
+// LoadOrCreateSecret reads a secret from a file. If the file does not exist, it generates a secret and writes it there.
 func LoadOrCreateSecret(path string) (seal.Secret, error) {
 	secret, err := seal.ReadSecretFile(path)
 	if !errors.Is(err, os.ErrNotExist) {
@@ -149,7 +151,7 @@ func LoadOrCreateSecret(path string) (seal.Secret, error) {
 	return secret, nil
 }
 
-// writeKeys makes what the region lacks by the commands that a person would run.
+// writeKeys creates any missing keys and certificates with the commands that an operator would run.
 func (r *Region) writeKeys(ctx context.Context) error {
 	if !exists(r.PKI("ca.pem")) {
 		if err := Run(ctx, r.Binary, "pki", "init", "--region", r.ID, "--dir", r.PKI("")); err != nil {
@@ -208,7 +210,7 @@ func (r *Region) writeConfig(n int) error {
 	return os.WriteFile(node.Config(), raw, 0o600)
 }
 
-// Launch starts nodes, and waits until the region is ready with them.
+// Launch starts the given nodes and waits until all nodes of the region are ready.
 func (r *Region) Launch(ctx context.Context, nodes ...*Node) error {
 	for _, node := range nodes {
 		if err := node.Start(); err != nil {
@@ -218,7 +220,7 @@ func (r *Region) Launch(ctx context.Context, nodes ...*Node) error {
 	return r.AwaitReady(ctx)
 }
 
-// AwaitReady waits until every node says that it is ready.
+// AwaitReady waits until every node is ready.
 func (r *Region) AwaitReady(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
@@ -233,7 +235,7 @@ func (r *Region) AwaitReady(ctx context.Context) error {
 // levelTimeout is how long the leader may take to raise the level once every node supports it.
 const levelTimeout = 5 * time.Second
 
-// AwaitLevel waits until the ledger of every node is at a level.
+// AwaitLevel waits until the ledger of every node is at the given level.
 func (r *Region) AwaitLevel(ctx context.Context, want uint64) error {
 	until := time.Now().Add(levelTimeout)
 	for {
@@ -254,7 +256,7 @@ func (r *Region) AwaitLevel(ctx context.Context, want uint64) error {
 	}
 }
 
-// AwaitComparison waits until every node has found its full state equal to that of all others.
+// AwaitComparison waits until every node has compared its full state with all other nodes and found no difference.
 func (r *Region) AwaitComparison(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
@@ -268,7 +270,7 @@ func (r *Region) AwaitComparison(ctx context.Context) error {
 	return nil
 }
 
-// Leader returns the node that leads, waiting for one.
+// Leader returns the current leader, waiting for an election if necessary.
 func (r *Region) Leader(ctx context.Context) (*Node, error) {
 	ctx, cancel := context.WithTimeout(ctx, 15*time.Second)
 	defer cancel()
@@ -284,7 +286,7 @@ func (r *Region) Leader(ctx context.Context) (*Node, error) {
 	}
 }
 
-// Followers returns the running nodes that do not lead.
+// Followers returns the running nodes other than the leader.
 func (r *Region) Followers(ctx context.Context) ([]*Node, error) {
 	leader, err := r.Leader(ctx)
 	if err != nil {
@@ -299,14 +301,13 @@ func (r *Region) Followers(ctx context.Context) ([]*Node, error) {
 	return followers, nil
 }
 
-// Isolate cuts a node off from the others: from now on no byte passes between it and them, and nobody is told. The region was
-// started with Relays.
+// Isolate silently blocks all traffic between a node and its peers. The region must have been started with Relays.
 func (r *Region) Isolate(node *Node) { r.relays.setIsolated(node, true) }
 
-// Reconnect undoes Cut.
+// Reconnect undoes Isolate.
 func (r *Region) Reconnect(node *Node) { r.relays.setIsolated(node, false) }
 
-// ChangePeerPorts gives the peer link of every node another port, and tells all of them. No node may be running.
+// ChangePeerPorts assigns a new peer port to every node and rewrites the configuration files. No node may be running.
 func (r *Region) ChangePeerPorts() error {
 	for _, node := range r.Nodes {
 		host, text, err := net.SplitHostPort(node.Peer)
@@ -328,7 +329,7 @@ func (r *Region) ChangePeerPorts() error {
 	return nil
 }
 
-// Stop ends all running nodes in order, at the same time.
+// Stop gracefully shuts down all running nodes concurrently.
 func (r *Region) Stop() error {
 	var wait sync.WaitGroup
 	errs := make([]error, len(r.Nodes))
@@ -341,7 +342,7 @@ func (r *Region) Stop() error {
 	return errors.Join(errs...)
 }
 
-// Close kills what still runs.
+// Close kills all running nodes and closes the relays.
 func (r *Region) Close() error {
 	var err error
 	for _, node := range r.Nodes {
@@ -356,7 +357,7 @@ func (r *Region) Close() error {
 	return err
 }
 
-// Run runs the binary and returns its output as the error's text.
+// Run runs a binary. If it fails, the returned error includes its output.
 func Run(ctx context.Context, binary string, args ...string) error {
 	out, err := exec.CommandContext(ctx, binary, args...).CombinedOutput()
 	if err != nil {
@@ -365,7 +366,8 @@ func Run(ctx context.Context, binary string, args ...string) error {
 	return nil
 }
 
-// Build builds the binary into dir, or takes the one that the environment variable DOMICILE_BINARY names.
+// Build builds the domicile binary in dir and returns its path. If the environment variable DOMICILE_BINARY is set,
+// Build returns that binary instead.
 func Build(ctx context.Context, dir string) (string, error) {
 	if binary := os.Getenv("DOMICILE_BINARY"); binary != "" {
 		return filepath.Abs(binary)
@@ -378,10 +380,10 @@ func Build(ctx context.Context, dir string) (string, error) {
 	return binary, nil
 }
 
-// address is where the listeners of a node are, host:port.
+// address holds the host:port addresses of a node's listeners.
 type address struct{ public, ops, peer string }
 
-// addresses gives every node its place.
+// addresses returns the listener addresses of all nodes.
 func (o *Options) addresses() ([]address, error) {
 	if o.Hosts != nil && len(o.Hosts) != o.Size {
 		return nil, fmt.Errorf("%d hosts for %d nodes", len(o.Hosts), o.Size)
@@ -406,5 +408,5 @@ func (o *Options) addresses() ([]address, error) {
 	return all, nil
 }
 
-// Loopback is host:port of a port of this machine's own.
+// Loopback returns the host:port address of a port on 127.0.0.1.
 func Loopback(port int) string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(port)) }

@@ -11,10 +11,11 @@ import (
 	"sync"
 )
 
-// relays lead the peer link of every node over a listener of ours, so that a test can cut one node off: no byte passes to it
-// or from it, on connections that are there and on new ones, and nobody is told. Who calls is known by the caller's socket,
-// because all nodes have the same address. What was on its way arrives when the cut is mended, as it does where a network
-// lost packets for a while.
+// relays forwards the peer connections of every node through local listeners, so that a test can isolate a node.
+// Traffic to and from an isolated node is silently blocked, on both existing and new connections. Data in flight is
+// delivered when the node is reconnected, as it would be after temporary packet loss.
+//
+// All nodes have the same IP address, so the dialing node is identified by its socket.
 type relays struct {
 	nodes     []*Node
 	listeners []net.Listener
@@ -22,13 +23,13 @@ type relays struct {
 	work      sync.WaitGroup
 
 	mu       sync.Mutex
-	isolated map[*Node]bool        // guarded by mu, as all below
-	changed  chan struct{}         // closed when cut changes
+	isolated map[*Node]bool        // guarded by mu, as are the fields below
+	changed  chan struct{}         // closed and replaced when isolated changes
 	open     map[net.Conn]struct{} // nil once closed
 }
 
-// openRelays puts a relay before each node. From then on the node's Peer is the address that others dial; the node listens
-// at its PeerListen.
+// openRelays starts a relay in front of each node. It sets the node's Peer field to the relay's address. The node
+// itself still listens on PeerListen.
 func openRelays(nodes []*Node) (*relays, error) {
 	r := &relays{
 		nodes: nodes, done: make(chan struct{}), isolated: make(map[*Node]bool), changed: make(chan struct{}), open: make(map[net.Conn]struct{}),
@@ -45,7 +46,8 @@ func openRelays(nodes []*Node) (*relays, error) {
 	return r, nil
 }
 
-// listenOnUnassignedPort listens at a port that none of the nodes is going to listen at: theirs are free until they start.
+// listenOnUnassignedPort listens on a port that is not assigned to any of the nodes. The system might otherwise pick
+// one of those ports, because they are free until the nodes start.
 func listenOnUnassignedPort(nodes []*Node) (net.Listener, error) {
 	for {
 		listener, err := net.Listen("tcp4", "127.0.0.1:0")
@@ -59,7 +61,7 @@ func listenOnUnassignedPort(nodes []*Node) (net.Listener, error) {
 		if !taken {
 			return listener, nil
 		}
-		defer listener.Close() // not at once, so that it does not come again
+		defer listener.Close() // keep the port open, so that it is not picked again
 	}
 }
 
@@ -79,7 +81,7 @@ func (r *relays) close() error {
 	return err
 }
 
-// setIsolated cuts a node off, or mends the cut.
+// setIsolated isolates or reconnects a node.
 func (r *relays) setIsolated(node *Node, isolated bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -88,7 +90,7 @@ func (r *relays) setIsolated(node *Node, isolated bool) {
 	r.changed = make(chan struct{})
 }
 
-// waitConnected waits until nothing is cut between two nodes; false: the relays were closed.
+// waitConnected blocks until neither node is isolated. It returns false if the relays are closed first.
 func (r *relays) waitConnected(a, b *Node) bool {
 	for {
 		r.mu.Lock()
@@ -105,7 +107,7 @@ func (r *relays) waitConnected(a, b *Node) bool {
 	}
 }
 
-// track notes a connection that close has to end; false: it is too late.
+// track registers a connection so that close can close it. It returns false if the relays are already closed.
 func (r *relays) track(conn net.Conn) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -138,7 +140,7 @@ func (r *relays) serve(listener net.Listener, to *Node) {
 	}
 }
 
-// relay leads one connection on, once it can be made.
+// relay forwards a connection to a node, waiting first until neither end is isolated.
 func (r *relays) relay(conn net.Conn, to *Node) {
 	from := r.dialingNode(conn)
 	if from == nil || !r.waitConnected(from, to) {
@@ -158,14 +160,14 @@ func (r *relays) relay(conn net.Conn, to *Node) {
 	both.Wait()
 }
 
-// pump carries bytes one way until the connection ends, and then ends it both ways.
+// pump copies data in one direction until the stream ends, and then closes both connections.
 func (r *relays) pump(to, from net.Conn, a, b *Node) {
 	defer to.Close()
 	defer from.Close()
 	buffer := make([]byte, 64<<10)
 	for {
 		n, err := from.Read(buffer)
-		if !r.waitConnected(a, b) { // an end is no news either while the network is cut
+		if !r.waitConnected(a, b) { // EOF is also held back during a partition
 			return
 		}
 		if n > 0 {
@@ -179,7 +181,7 @@ func (r *relays) pump(to, from net.Conn, a, b *Node) {
 	}
 }
 
-// dialingNode finds the node at the other end of a connection: the one whose process has the socket. nil: none has it any more.
+// dialingNode returns the node whose process owns the other end of a connection, or nil if no node owns it anymore.
 func (r *relays) dialingNode(conn net.Conn) *Node {
 	socket, err := socketOf(conn.RemoteAddr(), conn.LocalAddr())
 	if err != nil {
@@ -200,7 +202,7 @@ func (r *relays) dialingNode(conn net.Conn) *Node {
 	return nil
 }
 
-// socketOf returns the name that Linux has for the socket of the connection from one local address to another (proc(5)).
+// socketOf returns the Linux name of the socket that connects two local addresses. See proc(5).
 func socketOf(from, to net.Addr) (string, error) {
 	table, err := os.ReadFile("/proc/net/tcp")
 	if err != nil {
@@ -215,7 +217,7 @@ func socketOf(from, to net.Addr) (string, error) {
 	return "", fmt.Errorf("no socket goes from %s to %s", from, to)
 }
 
-// formatProcAddr writes an address on loopback as /proc/net/tcp does.
+// formatProcAddr formats an IPv4 address as in /proc/net/tcp.
 func formatProcAddr(address net.Addr) string {
 	tcp := address.(*net.TCPAddr)
 	ip := tcp.IP.To4()

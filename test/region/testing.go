@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// Main runs the tests of a package once the binary is built for all of them, and returns the exit status.
+// Main builds the binary once, stores its path in *binary, runs the package's tests, and returns the exit status.
 func Main(m *testing.M, binary *string) int {
 	dir, err := os.MkdirTemp("", "domicile-test-")
 	if err == nil {
@@ -21,7 +21,7 @@ func Main(m *testing.M, binary *string) int {
 	return m.Run()
 }
 
-// New runs a region for one test.
+// New starts a region that is closed when the test ends.
 func New(t testing.TB, o Options) *Region {
 	t.Helper()
 	o.Dir = t.TempDir()

@@ -1,3 +1,3 @@
-// Command screens takes a picture of every page of the console, as on a desk, on a phone, in the dark and in German, of a region that
-// `domicile dev` runs.
+// Command screens takes screenshots of every console page of a region started by `domicile dev`. Each page is captured
+// on a desktop, on a phone, in dark mode, and in German.
 package main

@@ -11,7 +11,7 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// The looks of a page.
+// displayModes are the modes in which each page is captured.
 var displayModes = []struct {
 	suffix   string
 	viewport chromedp.Action[chromedp.Void]
@@ -24,7 +24,8 @@ var displayModes = []struct {
 	{"-german", chromedp.EmulateViewport(1200, 800), "light", "de"},
 }
 
-// capture takes a picture of the page that is open, in each of its looks or the first, and has axe-core judge it, if that is given.
+// capture saves screenshots of the current page in every display mode, or only in the first unless allModes is set. If
+// axe-core is configured, it also checks the page's accessibility in each mode.
 func (s *screenshotter) capture(browser context.Context, name string) error {
 	for i, mode := range displayModes {
 		if i > 0 && !s.allModes {
@@ -49,7 +50,7 @@ func (s *screenshotter) capture(browser context.Context, name string) error {
 	return err
 }
 
-// axeScript runs axe-core's rules of WCAG 2.2 AA and returns a line for each finding.
+// axeScript runs the WCAG 2.2 AA rules of axe-core and returns one line for each finding.
 const axeScript = `axe.run({runOnly: ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa", "best-practice"]}).then((found) =>
 	found.violations.flatMap((v) => v.nodes.map((n) => v.id + ": " + n.target.join(" ") + " (" + v.help + ")")))`
 
@@ -68,7 +69,8 @@ func (s *screenshotter) checkAccessibility(browser context.Context, name string)
 	return err
 }
 
-// setPreferences tells pages which colours and language the person likes, and that nothing should move: a picture does not wait.
+// setPreferences sets the preferred color scheme and language. It also requests reduced motion, because screenshots do
+// not wait for animations.
 func setPreferences(scheme, language string) chromedp.Action[chromedp.Void] {
 	return chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {
 		_, err := cdp.Call(ctx, tab, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{

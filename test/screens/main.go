@@ -20,11 +20,11 @@ import (
 	testregion "domicile/test/region"
 )
 
-// screenshotter takes pictures of pages.
+// A screenshotter takes screenshots of pages.
 type screenshotter struct {
 	out      string
 	allModes bool
-	axe      string // the script of axe-core; empty: nobody judges
+	axe      string // source of axe-core; empty to skip accessibility checks
 	findings int
 }
 
@@ -60,7 +60,7 @@ func main() {
 	}
 }
 
-// readmeScreenshots are the pictures that the README shows, which are kept with it.
+// readmeScreenshots are the screenshots that the README shows. They are committed in docs/screens.
 var readmeScreenshots = []string{"acme.png", "acme-people-one.png", "acme-connect-one.png"}
 
 func (s *screenshotter) copyReadmeScreenshots() error {
@@ -76,9 +76,9 @@ func (s *screenshotter) copyReadmeScreenshots() error {
 	return nil
 }
 
-// pageGroup is some pages, and how the browser that looks at them comes in.
+// A pageGroup is a list of pages that need the same kind of sign-in.
 type pageGroup struct {
-	root   string // below which they are
+	root   string // common prefix of the paths
 	paths  []string
 	signIn func(browser context.Context) error
 }
@@ -99,7 +99,7 @@ func (s *screenshotter) run(data string, wanted []string) error {
 			return signInAsOwner(browser, region.LoginURL, installation.IdP.Users[0])
 		}},
 	}
-	for _, path := range wanted { // goes to the first tour that it is below
+	for _, path := range wanted { // add each path to the first group whose root is a prefix of it
 		i := slices.IndexFunc(groups, func(t pageGroup) bool { return strings.HasPrefix(path, t.root) })
 		if !slices.Contains(groups[i].paths, path) {
 			groups[i].paths = append(groups[i].paths, path)
@@ -116,7 +116,7 @@ func (s *screenshotter) run(data string, wanted []string) error {
 	return nil
 }
 
-// captureGroup takes pictures of some pages in a browser of their own.
+// captureGroup takes screenshots of a group of pages in a new browser.
 func (s *screenshotter) captureGroup(t pageGroup, home string) error {
 	if len(t.paths) == 0 {
 		return nil
@@ -149,16 +149,17 @@ func pagePaths(root string, all []pages.Page) []string {
 	return paths
 }
 
-// screenshotName makes the name of a picture from the address of its page.
+// screenshotName returns the base name of the screenshot for a page path.
 func screenshotName(path string) string {
 	name := strings.Trim(strings.NewReplacer("/:id", "/one", "?", "-", "=", "-", "&", "-").Replace(path), "/")
 	return cmp.Or(strings.ReplaceAll(strings.TrimPrefix(name, "console/"), "/", "-"), "home")
 }
 
-// listPages are where links to pages about single things are, unless it is the page above them.
+// listPages names the page that links to the detail pages of a kind, if that is not their parent path.
 var listPages = map[string]string{"connect": "sign-in", "requests": "sign-in"}
 
-// goTo opens a page. One about a single thing is opened by the first link to one; without any the list stays open.
+// goTo opens a page. For a detail page, it follows the first matching link on the list page, or stays on the list page
+// if there is none.
 func goTo(browser context.Context, home, path string) error {
 	parent, isDetail := strings.CutSuffix(path, "/:id")
 	kind := parent[strings.LastIndexByte(parent, '/')+1:]
@@ -178,7 +179,7 @@ func goTo(browser context.Context, home, path string) error {
 	return err
 }
 
-// signInAsOwner comes in as an owner, through the demo provider.
+// signInAsOwner signs in as an owner through the demo identity provider.
 func signInAsOwner(browser context.Context, page string, user dev.LoginManifest) error {
 	_, err := chromedp.Run(browser, chromedp.Steps(
 		chromedp.Navigate(page), chromedp.SetValue("#email", user.Email), chromedp.Click(`form[action="/login/start"] button.primary`),
@@ -188,7 +189,7 @@ func signInAsOwner(browser context.Context, page string, user dev.LoginManifest)
 	return err
 }
 
-// signInAsOperator comes in as the operator, by a link of the API.
+// signInAsOperator signs in as the operator with a console link from the API.
 func signInAsOperator(browser context.Context, region dev.RegionManifest) error {
 	var link struct {
 		URL string `json:"url"`

@@ -1,9 +1,13 @@
-// Command simulate provisions a large made-up directory as each identity provider would, against a region of three real node
-// processes whose leader is killed twice in the middle of it, and prints a table. It never forgives: one user, group or
-// membership that is lost, doubled or different fails the run, and so does a node that derives other teams from the groups.
+// Command simulate provisions a large generated directory in the dialect of each identity provider, and prints a table
+// of results. It runs against a region of three real node processes, and kills the leader twice during each run. The
+// run fails if any user, group or membership is lost, duplicated or altered, or if a node derives the wrong teams from
+// the groups.
 //
-// The provider speaks to one node by its own address, with no balancer before it, so that it sees everything: connections cut
-// in mid-request, a node that is not there while it restarts, and elections behind a node that stays. Kills come when writes
-// are densest: when a third of the users are provisioned, and when a third of the groups have their members. A dialect without
-// groups, or one that writes them so fast that the first dead node is not back yet, gets its second kill a cycle later.
+// The simulated identity provider talks directly to one node, without a load balancer, so it sees every kind of
+// failure: connections that break during a request, a node that is down while it restarts, and elections while its own
+// node stays up.
+//
+// The leader is killed when the write load is highest: once a third of the users are provisioned, and once a third of
+// the groups have their members. If a dialect has no groups, or writes them before the first killed node is back, the
+// second kill happens one cycle later.
 package main

@@ -11,28 +11,28 @@ import (
 	"domicile/test/region"
 )
 
-// kill is one leader that was killed.
+// A kill records that a leader was killed.
 type kill struct {
 	node, phase string
-	gap         time.Duration // until another node led
+	gap         time.Duration // time until a new leader was elected
 }
 
-// killer kills leaders while a provider is at work.
+// A killer kills leaders during a simulation.
 type killer struct {
 	region  *region.Region
 	planned int
 	wg      sync.WaitGroup
 
 	mu    sync.Mutex
-	kills []kill // all guarded by mu
+	kills []kill // guarded by mu, as are the fields below
 	busy  bool
 	err   error
 }
 
 func newKiller(r *region.Region, planned int) *killer { return &killer{region: r, planned: planned} }
 
-// progressFunc returns what follows the progress of a run: it strikes in the middle of users, of memberships, and of whatever else
-// the provider writes, until all planned kills are done.
+// progressFunc returns a progress callback that kills the leader a third of the way through each phase that writes
+// users or memberships, until all planned kills are done.
 func (k *killer) progressFunc(ctx context.Context) func(simulate.Progress) {
 	killedIn := make(map[string]bool)
 	return func(p simulate.Progress) {
@@ -50,7 +50,7 @@ func (k *killer) progressFunc(ctx context.Context) func(simulate.Progress) {
 	}
 }
 
-// killAndRecord kills the leader, waits for the next one, and starts the node again.
+// killAndRecord calls killLeader and records the result.
 func (k *killer) killAndRecord(ctx context.Context, phase string) {
 	done, err := k.killLeader(ctx, phase)
 	k.mu.Lock()
@@ -82,7 +82,7 @@ func (k *killer) killLeader(ctx context.Context, phase string) (kill, error) {
 	return kill{leader.Name, phase, gap}, leader.AwaitReady(ctx)
 }
 
-// wait waits for what is under way and returns all kills.
+// wait waits for any kill in progress and returns all kills.
 func (k *killer) wait() ([]kill, error) {
 	k.wg.Wait()
 	k.mu.Lock()

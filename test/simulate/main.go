@@ -18,7 +18,7 @@ import (
 	"domicile/test/region"
 )
 
-// settings of one run.
+// settings holds the command-line flags.
 type settings struct {
 	binary      string
 	dialects    string
@@ -53,7 +53,7 @@ func main() {
 	}
 }
 
-// run does all dialects, one after the other, each in an organization of its own.
+// run simulates the selected dialects sequentially, each in its own organization.
 func run(ctx context.Context, s settings) (err error) {
 	dialects, err := s.selectedDialects()
 	if err != nil {
@@ -117,11 +117,11 @@ func (s *settings) selectedDialects() ([]simulate.Dialect, error) {
 	return selected, nil
 }
 
-// row is one line of the table.
+// A row is one line of the result table.
 type row struct {
 	report *simulate.Report
 	kills  []kill
-	teams  int // that every node derives
+	teams  int // number of teams that every node derives
 }
 
 func (o *row) passed(kills int) bool { return o.report.Equal && len(o.kills) == kills }
@@ -136,7 +136,7 @@ func (o *row) verdict(kills int) string {
 	return "equal"
 }
 
-// runDialect runs one dialect against a node that does not lead at the start.
+// runDialect runs one dialect against a node that is a follower at the start.
 func (s *settings) runDialect(ctx context.Context, r *region.Region, d simulate.Dialect) (row, error) {
 	followers, err := r.Followers(ctx)
 	if err != nil {
@@ -162,7 +162,7 @@ func (s *settings) runDialect(ctx context.Context, r *region.Region, d simulate.
 	return row{report, kills, teams}, err
 }
 
-// printTable prints the table that the documentation shows.
+// printTable prints the result table that appears in the documentation.
 func printTable(rows []row, kills int) {
 	fmt.Println()
 	w := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', tabwriter.AlignRight)

@@ -23,7 +23,7 @@ func startRegion(t *testing.T) *region.Region {
 	return region.New(t, region.Options{Binary: binary})
 }
 
-// fixture is a node and an organization on it, for one run.
+// A fixture is the node and organization that one simulation runs against.
 type fixture struct {
 	node         *region.Node
 	organization region.Organization
@@ -70,7 +70,7 @@ func mustBeEqual(t *testing.T, r *simulate.Report) {
 	}
 }
 
-// Every dialect ends with the directory that it wrote, and can take it away again without a trace.
+// For every dialect, the server ends up with exactly the directory that was written, and cleanup deletes all of it.
 func TestSimulate_everyDialect(t *testing.T) {
 	r := startRegion(t)
 	for _, d := range simulate.Dialects() {
@@ -82,7 +82,7 @@ func TestSimulate_everyDialect(t *testing.T) {
 			if report.Users < 200 || d.SupportsGroups() && (report.Groups < 15 || report.Memberships < 60) || report.Retries > 0 {
 				t.Errorf("%d users, %d groups, %d memberships, %d retries", report.Users, report.Groups, report.Memberships, report.Retries)
 			}
-			c.CleanUp, c.Users, c.Groups, c.Cycles = true, 20, 2, 1 // finds what the first run left, and deletes it
+			c.CleanUp, c.Users, c.Groups, c.Cycles = true, 20, 2, 1 // finds and deletes the resources of the first run
 			mustBeEqual(t, runSimulation(t, c))
 			for _, path := range []string{"/Users", "/Groups"} {
 				if n := countResources(t, r, f, path); n != 0 {
@@ -93,8 +93,8 @@ func TestSimulate_everyDialect(t *testing.T) {
 	}
 }
 
-// Connections that break after the server did its work, refusals that ask for patience, and errors: the provider finds out
-// what became of its request as it always does, and nothing is lost or doubled.
+// The network loses responses after the server has done the work, and returns throttling and gateway errors. The
+// identity provider recovers in its usual way, and nothing is lost or duplicated.
 func TestSimulate_survivesUnreliableNetwork(t *testing.T) {
 	r := startRegion(t)
 	for _, d := range simulate.Dialects() {
@@ -111,7 +111,7 @@ func TestSimulate_survivesUnreliableNetwork(t *testing.T) {
 	}
 }
 
-// A server that does not do what it says is found out.
+// The simulation detects a server whose behavior does not match its responses.
 func TestSimulate_detectsServerDefects(t *testing.T) {
 	r := startRegion(t)
 	for i, defect := range defects() {
@@ -150,7 +150,7 @@ func TestSimulate_survivesLeaderFailure(t *testing.T) {
 	}
 }
 
-// countResources is how many resources a list says there are.
+// countResources returns the totalResults of a SCIM list.
 func countResources(t *testing.T, r *region.Region, f fixture, path string) int {
 	t.Helper()
 	url := f.organization.SCIM(f.node) + path + "?count=0"

@@ -16,24 +16,24 @@ import (
 	"domicile/test/region"
 )
 
-// exchange is one request on its way through a proxy that is up to no good.
+// An exchange is one request that passes through the fault-injecting proxy.
 type exchange struct {
 	request *http.Request
 	body    []byte
-	forward func(method, path string) reply // asks the server; the request's own method and path when empty
+	forward func(method, path string) reply // sends a request to the server; an empty method forwards the original request
 }
 
-// reply is an answer. Status 0 cuts the connection.
+// A reply is an HTTP response. If status is 0, the proxy aborts the connection.
 type reply struct {
 	status int
 	header http.Header
 	body   []byte
 }
 
-// interceptor answers in the server's place.
+// An interceptor produces the proxy's reply to a request.
 type interceptor func(x *exchange) reply
 
-// startProxy puts a proxy before an organization's SCIM address and returns the proxy's.
+// startProxy starts a proxy in front of the organization's SCIM endpoint, and returns the SCIM base URL at the proxy.
 func startProxy(t *testing.T, r *region.Region, f fixture, intercept interceptor) string {
 	t.Helper()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
@@ -86,9 +86,10 @@ func send(client *http.Client, address string, original *http.Request, method st
 	return reply{resp.StatusCode, resp.Header, raw}
 }
 
-// unreliableNetwork is a bad network before a good server: every fifth request is done and its answer lost, others never arrive.
+// unreliableNetwork simulates a bad network in front of a correct server. Every fifth request is processed but its
+// response is lost. Some other requests are dropped or get an error status.
 func unreliableNetwork() interceptor {
-	const reliableRequests = 12 // the connection test passes; a provider that fails it begins nothing
+	const reliableRequests = 12 // let the connection test pass, or the identity provider would not start
 	var n atomic.Int64
 	return func(x *exchange) reply {
 		switch i := n.Add(1); {
@@ -110,11 +111,11 @@ func unreliableNetwork() interceptor {
 	}
 }
 
-// defect is a way in which a server may lie.
+// A defect is a server bug that the simulation must detect.
 type defect struct {
 	name, dialect string
 	intercept     interceptor
-	kind          string // of a difference that must be found
+	kind          string // kind of difference that must be reported
 }
 
 func defects() []defect {
@@ -145,7 +146,7 @@ func matchesBody(method, path, text string) func(*exchange) bool {
 	}
 }
 
-// interceptOnce lets a defect show only the first time that it could.
+// interceptOnce calls handle for the first matching request and forwards all other requests.
 func interceptOnce(match func(*exchange) bool, handle func(*exchange) reply) interceptor {
 	var first sync.Once
 	return func(x *exchange) (resp reply) {
@@ -160,7 +161,7 @@ func interceptOnce(match func(*exchange) bool, handle func(*exchange) reply) int
 	}
 }
 
-// acknowledgeOnly acknowledges and does nothing.
+// acknowledgeOnly acknowledges matching requests without forwarding them.
 func acknowledgeOnly(match func(*exchange) bool) interceptor {
 	return func(x *exchange) reply {
 		if match(x) {
@@ -170,7 +171,7 @@ func acknowledgeOnly(match func(*exchange) bool) interceptor {
 	}
 }
 
-// deleteAfterCreate lets a resource be made, and deletes it behind the provider's back.
+// deleteAfterCreate forwards the first matching request, and then secretly deletes the resource that it created.
 func deleteAfterCreate(match func(*exchange) bool) interceptor {
 	return interceptOnce(match, func(x *exchange) reply {
 		resp := x.forward("", "")
@@ -197,7 +198,7 @@ func failAlways(match func(*exchange) bool) interceptor {
 	}
 }
 
-// alterUserLists alters the pages of the lists of users once there is something in them.
+// alterUserLists alters unfiltered pages of the user list that have more than one entry.
 func alterUserLists(alter func([]any) []any) interceptor {
 	return func(x *exchange) reply {
 		resp := x.forward("", "")
@@ -221,7 +222,7 @@ func rewriteBodies(alter func(string) string) interceptor {
 	}
 }
 
-// ignoreFilters answers a look-up with the whole list, as servers do that do not understand the filter.
+// ignoreFilters responds to a filtered user query with the whole list, like a server that does not support filters.
 func ignoreFilters() interceptor {
 	return func(x *exchange) reply {
 		q := x.request.URL.Query()

@@ -1,2 +1,3 @@
-// Package texttest has examples of how people write each kind of text, and what they mean, for all tests of text input.
+// Package texttest provides example inputs for each kind of text, with their expected results, for all tests of text
+// input.
 package texttest

@@ -1,10 +1,10 @@
 package texttest
 
-// Rejected is the expected result for an invalid text.
+// Rejected is the expected result for invalid input.
 const Rejected = "(refused)"
 
-// Spellings has, for each kind, inputs and their expected results. " | " separates several results of one input; such an input is refused
-// where a single value is expected.
+// Spellings maps each kind to example inputs and their expected results. If an input contains several values, the
+// results are separated by " | ". Such an input is rejected where a single value is expected.
 var Spellings = map[string]map[string]string{
 	"domain": {
 		`"hopper.example, b.example"`: "hopper.example | b.example",

@@ -18,21 +18,22 @@ import (
 	"time"
 )
 
-// The bucket's name, and the access key that the server accepts.
+// The name of the bucket and the access key that the server accepts.
 const (
 	Bucket    = "backups"
 	AccessKey = "made-up-access-key"
 )
 
-// Options say which service the server imitates.
+// Options configures how the server behaves.
 type Options struct {
-	// ObjectLock makes uploads without a checksum fail, and deletions leave a delete marker.
+	// ObjectLock makes the server reject uploads without a checksum and leave a delete marker for each deletion.
 	ObjectLock bool
-	// Google serves TLS, takes the bucket's name from the host, and refuses uploads in parts.
+	// Google simulates Google Cloud Storage. The server uses TLS, reads the bucket name from the host name, and rejects
+	// multipart uploads.
 	Google bool
 }
 
-// Server is the service.
+// Server is a fake S3 server.
 type Server struct {
 	*httptest.Server
 	// Denied makes every request fail with AccessDenied while it is set.
@@ -41,10 +42,10 @@ type Server struct {
 	options Options
 	mu      sync.Mutex
 	objects map[string][]byte
-	uploads map[string][]byte // the parts so far, by upload ID
+	uploads map[string][]byte // parts received so far for each multipart upload, by key
 }
 
-// New starts a server for one test.
+// New starts a server and stops it when the test ends.
 func New(t testing.TB, options Options) *Server {
 	s := &Server{options: options, objects: make(map[string][]byte), uploads: make(map[string][]byte)}
 	s.Server = httptest.NewUnstartedServer(s)
@@ -64,7 +65,7 @@ func (s *Server) Objects() map[string][]byte {
 	return maps.Clone(s.objects)
 }
 
-// Rename gives an object another key.
+// Rename moves an object to a different key.
 func (s *Server) Rename(from, to string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -145,7 +146,7 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, key string, body 
 	}
 }
 
-// readPayload reads a request's body, and removes the signed chunks that clients use without TLS.
+// readPayload reads a request body. It decodes the signed chunk encoding that clients use without TLS.
 func readPayload(r *http.Request) ([]byte, error) {
 	if !strings.HasPrefix(r.Header.Get("X-Amz-Content-Sha256"), "STREAMING-") {
 		return io.ReadAll(r.Body)

@@ -12,7 +12,8 @@ import (
 	"domicile/text"
 )
 
-// fallbackHeaders are the headers that other services export. They count only in a table that has none of the field's usual headers.
+// fallbackHeaders maps fields to headers that other services export. A fallback is used only if the table has none of
+// the field's standard headers.
 var fallbackHeaders = map[string]string{
 	"email":       "primaryemailaddress emailaddressrequired",
 	"given_name":  "firstnamerequired",
@@ -20,10 +21,11 @@ var fallbackHeaders = map[string]string{
 	"user_name":   "userprincipalname",
 }
 
-// stateFields may have several columns. A person is restricted if any of them says so.
+// stateFields are the fields that may have several columns. A user is restricted if any one of the columns indicates
+// it.
 var stateFields = []string{"active", "disabled", "deleted", "email_verified"}
 
-// SetColumn applies the flag --column NAME=HEADER. Without a header it skips the field, or the column, of that name.
+// SetColumn applies the flag --column NAME=HEADER. If header is empty, the field or column called name is skipped.
 func (o *Options) SetColumn(name, header string) error {
 	field, err := text.ParseChoice(name, Fields())
 	if o.Columns == nil {
@@ -44,7 +46,7 @@ func (o *Options) SetColumn(name, header string) error {
 	return nil
 }
 
-// columnMapping is a column that the options name for a field.
+// columnMapping is an explicit assignment of a column header to a field.
 type columnMapping struct{ field, header string }
 
 func (o *Options) columnMappings() (all []columnMapping) {
@@ -57,7 +59,7 @@ func (o *Options) columnMappings() (all []columnMapping) {
 	return append(all, o.extraColumns...)
 }
 
-// fieldForHeader returns the field that has a header, as plain returns it, among its usual ones.
+// fieldForHeader returns the field that has the normalized header among its standard headers, or "".
 func fieldForHeader(header string) string {
 	for field, aliases := range fieldAliases {
 		if header == normalizeHeader(field) || slices.Contains(strings.Fields(aliases), header) {
@@ -67,13 +69,14 @@ func fieldForHeader(header string) string {
 	return ""
 }
 
-// skipsColumn reports whether the options say that a column is not to be read, by its header or by its field.
+// skipsColumn reports whether the options exclude the column with the normalized header, either by header or by field.
 func (o *Options) skipsColumn(normalized string) bool {
 	header, chosen := o.Columns[fieldForHeader(normalized)]
 	return chosen && header == "" || slices.Contains(o.skipped, normalized)
 }
 
-// mapColumns finds the fields in a header. A column that the options name is read as nothing else.
+// mapColumns returns the column indexes for each field in a header row. A column that the options map explicitly is not
+// used for any other field.
 func (p *Plan) mapColumns(header []string) (columns map[string][]int, err error) {
 	columns = make(map[string][]int)
 	mappings, fallbacks := p.options.columnMappings(), make(map[string]int)
@@ -110,7 +113,7 @@ func (p *Plan) mapColumns(header []string) (columns map[string][]int, err error)
 	return columns, err
 }
 
-// checkMappedColumns requires each column that the options name to be in at least one table.
+// checkMappedColumns returns an error if a column that the options map explicitly is not in any table.
 func (p *Plan) checkMappedColumns() error {
 	for _, c := range p.options.columnMappings() {
 		if !p.headers[normalizeHeader(c.header)] {
@@ -120,7 +123,8 @@ func (p *Plan) checkMappedColumns() error {
 	return nil
 }
 
-// checkHeader requires columns that identify rows, and reports the columns that are not read.
+// checkHeader returns an error if the table lacks the columns that identify its rows. It adds a finding for the columns
+// that are ignored.
 func (p *Plan) checkHeader(t *table) error {
 	for _, cell := range t.header {
 		p.headers[normalizeHeader(cell)] = normalizeHeader(cell) != ""
@@ -148,17 +152,17 @@ func (p *Plan) checkHeader(t *table) error {
 	return nil
 }
 
-// columnStats is what the cells of one column have in common.
+// columnStats summarizes the cells of one column.
 type columnStats struct {
-	first      string // the first cell with a value
-	varied     bool   // there is another value
-	bare       bool   // a value does not start with an apostrophe
+	first      string // first non-empty cell
+	varied     bool   // the column has more than one distinct value
+	bare       bool   // at least one value does not start with an apostrophe
 	restricts  func(cell string) bool
-	restricted string // the line and value of the first cell that may restrict an account
+	restricted string // line and value of the first cell that may restrict an account
 }
 
-// scanColumns reads all rows once. It finds the columns whose values are escaped by an apostrophe, and returns an error for a column that is not
-// read and may restrict accounts.
+// scanColumns reads all rows once to find the columns whose values are escaped with an apostrophe. It returns an error
+// for each ignored column that may restrict accounts.
 func (p *Plan) scanColumns(t *table, r *csv.Reader) error {
 	columns := make([]columnStats, len(t.header))
 	t.escaped = make([]bool, len(t.header))
@@ -185,7 +189,8 @@ func (p *Plan) scanColumns(t *table, r *csv.Reader) error {
 		}
 	}
 	var errs []error
-	// Auth0 escapes every string. A single name such as 't Hooft proves nothing unless an address or id is escaped too.
+	// Auth0 escapes every string. A single name such as 't Hooft does not imply escaping unless an email address or ID
+	// is escaped too.
 	escaped := func(i int) bool { return columns[i].first != "" && !columns[i].bare }
 	allEscaped := slices.ContainsFunc(slices.Concat(t.columns["email"], t.columns["id"]), escaped)
 	for i, c := range columns {
@@ -198,7 +203,8 @@ func (p *Plan) scanColumns(t *table, r *csv.Reader) error {
 	return errors.Join(errs...)
 }
 
-// checkRestriction looks at a cell of a row that the columns which are read leave active.
+// checkRestriction records the first cell that may restrict an account. It is called only for rows that are active
+// according to the mapped columns.
 func (s *columnStats) checkRestriction(line int, cell string) {
 	if s.restricts != nil && s.restricted == "" && s.restricts(strings.TrimPrefix(unescape(cell), "'")) {
 		s.restricted = fmt.Sprintf("line %d has %q", line, directory.Truncate(cell, 40))

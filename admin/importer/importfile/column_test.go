@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// importOutcome describes what becomes of the only row of a table.
+// importOutcome parses a table with a single row and describes the result.
 func importOutcome(options Options, table string) string {
 	p, err := tryRead(options, table)
 	switch {
@@ -26,7 +26,8 @@ func importOutcome(options Options, table string) string {
 	return "active"
 }
 
-// checkOutcomes checks tables with an address and further columns, given as "headers=cells".
+// checkOutcomes checks the outcome of each case. A case has the form "headers=cells" and is appended to a table that
+// has an email column.
 func checkOutcomes(t *testing.T, options Options, want map[string][]string) {
 	t.Helper()
 	for outcome, cases := range want {

@@ -1,4 +1,4 @@
-// Package importfile reads the data of other services: Keycloak's realm export, tables as spreadsheets save them, and lists of SCIM
-// resources. It turns them into the requests of an import, and reports what cannot be imported, with location and cause. It never opens
-// a file or a connection, and never passes a password on.
+// Package importfile parses data exported from other services: Keycloak realm exports, tables saved by spreadsheets,
+// and lists of SCIM resources. It converts the data into import requests and reports what cannot be imported, with the
+// location and reason. It never opens a file or a network connection, and never forwards a password.
 package importfile

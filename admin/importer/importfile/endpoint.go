@@ -11,7 +11,8 @@ import (
 	"domicile/text"
 )
 
-// ParseSCIMPath reads the base path of a SCIM endpoint, also from its whole address. Empty stays empty.
+// ParseSCIMPath returns the base path of a SCIM endpoint, given either the path or the full URL. It returns "" for
+// empty input.
 func ParseSCIMPath(input string) (string, error) {
 	path, err := text.ParseURI(input)
 	if path == "" || err != nil {
@@ -28,7 +29,8 @@ func ParseSCIMPath(input string) (string, error) {
 	return path, nil
 }
 
-// ParseTokenHash reads a SHA-256 as databases and sha256sum print it, and returns it in hex. Empty stays empty. The error never repeats it.
+// ParseTokenHash parses a SHA-256 hash as printed by databases or sha256sum and returns it in hex. It returns "" for
+// empty input. The error never includes the input.
 func ParseTokenHash(input string) (string, error) {
 	parts := strings.Fields(input)
 	if len(parts) == 0 {

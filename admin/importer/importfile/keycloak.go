@@ -13,10 +13,11 @@ import (
 	"domicile/text"
 )
 
-// keycloak gathers the realms of an export by name. A directory has a realm's users in files of their own.
+// keycloak collects the realms of an export by name. A directory export stores a realm's users in separate files, which
+// are merged here.
 type keycloak map[string]*realm
 
-// realm is as much of Keycloak's RealmRepresentation as is read.
+// realm is the subset of Keycloak's RealmRepresentation that the import uses.
 type realm struct {
 	Realm             string
 	Users             []*realmUser
@@ -28,7 +29,7 @@ type realm struct {
 	Enabled           *bool
 
 	AuthenticationFlows  []realmFlow
-	FirstBrokerLoginFlow string // of providers that name none
+	FirstBrokerLoginFlow string // default for identity providers that specify no flow
 
 	file string
 }
@@ -38,7 +39,7 @@ type realmUser struct {
 	Enabled                                  bool
 	EmailVerified                            *bool
 	ServiceAccountClientID, FederationLink   string
-	Attributes                               map[string]any // lists of texts; a single text in hand-written files
+	Attributes                               map[string]any // values are string lists, or single strings in handwritten files
 	Credentials                              []struct{ Type string }
 	FederatedIdentities                      []struct{ IdentityProvider, UserID string }
 	Groups, RealmRoles, RequiredActions      []string
@@ -56,10 +57,10 @@ type realmGroup struct {
 type realmOrganization struct {
 	ID, Name, Alias string
 	Enabled         *bool
-	Domains         []struct{ Name, IdentityProviderAlias string } // Since 26.8 a domain names its provider.
+	Domains         []struct{ Name, IdentityProviderAlias string } // Since Keycloak 26.8, a domain names its identity provider.
 	Members         []struct {
 		Username string
-		Groups   []string // ids
+		Groups   []string // group IDs
 	}
 	IdentityProviders []realmProviderLink
 	Groups            []realmGroup
@@ -93,7 +94,8 @@ func (k *keycloak) read(name string, document json.RawMessage) error {
 	return nil
 }
 
-// addTo adds the chosen realm. If there are several, that is never master, which has Keycloak's own administrators.
+// addTo adds the selected realm to the plan. If the export has several realms, the master realm is never selected by
+// default, because it contains Keycloak's own administrators.
 func (k keycloak) addTo(p *Plan) error {
 	names := slices.Sorted(maps.Keys(k))
 	selected := slices.DeleteFunc(slices.Clone(names), func(name string) bool {
@@ -122,19 +124,19 @@ type realmImport struct {
 	*Plan
 	*realm
 	memberships map[string][]orgMembership                     // by user name
-	accounts    map[*Organization]map[string]api.ImportAccount // without a subject, by the provider's alias
-	groups      map[string]realmGroup                          // of the realm, by path; the name is that of the team
-	attributed  map[orgGroup]bool                              // realm groups with a member who is in that organization only
-	brokered    map[string]bool                                // the aliases of providers that are not social ones
+	accounts    map[*Organization]map[string]api.ImportAccount // by identity provider alias; Subject is empty
+	groups      map[string]realmGroup                          // realm groups by path; Name is the team name
+	attributed  map[orgGroup]bool                              // realm groups with a member who belongs only to that organization
+	brokered    map[string]bool                                // aliases of identity providers other than social providers
 }
 
-// orgGroup is a realm group, by its path, in one organization.
+// orgGroup identifies a realm group within one organization.
 type orgGroup struct {
 	path string
 	org  *Organization
 }
 
-// orgMembership is a user's place in an organization, and in its own groups.
+// orgMembership is a user's membership in an organization and in that organization's groups.
 type orgMembership struct {
 	org   *Organization
 	teams []api.ImportPlace
@@ -146,7 +148,7 @@ func (m *realmImport) addAll() {
 		m.groups[group.Path] = group
 		m.noteRoles(group)
 	}
-	owners := make(map[string]providerOwner) // by the provider's alias
+	owners := make(map[string]providerOwner) // by identity provider alias
 	for i := range m.realm.Organizations {
 		org := &m.realm.Organizations[i]
 		o := m.addOrganization(org)
@@ -163,7 +165,7 @@ func (m *realmImport) addAll() {
 		provider := &m.IdentityProviders[i]
 		m.addProvider(provider, cmp.Or(owners[provider.Alias], providerOwner{defaultOrg, new(realmOrganization)}))
 	}
-	if len(m.realm.Organizations) == 0 { // Otherwise the groups may be those of other customers.
+	if len(m.realm.Organizations) == 0 { // In a realm with organizations, the groups may belong to other customers.
 		for _, group := range all {
 			m.addGroup(defaultOrg, group)
 		}
@@ -206,7 +208,7 @@ func (m *realmImport) noteRoles(group realmGroup) {
 	}
 }
 
-// noteMissingMembers reports the members of organizations who are not among the users.
+// noteMissingMembers adds a finding for each organization member who is missing from the exported users.
 func (m *realmImport) noteMissingMembers() {
 	users := make(map[string]bool, len(m.Users))
 	for _, user := range m.Users {
@@ -221,7 +223,7 @@ func (m *realmImport) noteMissingMembers() {
 	}
 }
 
-// noteOmissions reports what else the realm has, or lacks.
+// noteOmissions adds findings for missing users and for the parts of the realm that are never imported.
 func (m *realmImport) noteOmissions() {
 	source := Source{m.file, m.Realm}
 	if !slices.ContainsFunc(m.Users, func(u *realmUser) bool { return u.ServiceAccountClientID == "" }) {
@@ -235,7 +237,8 @@ func (m *realmImport) noteOmissions() {
 	}
 }
 
-// flattenGroups lists groups with their subgroups, which are named by their path: Engineering/Backend.
+// flattenGroups returns the groups and all of their subgroups. Subgroups are named by their path, such as
+// Engineering/Backend.
 func flattenGroups(groups []realmGroup, prefix string) (all []realmGroup) {
 	for _, group := range groups {
 		group.Name = prefix + group.Name
@@ -285,7 +288,8 @@ func (m *realmImport) addOrganization(org *realmOrganization) *Organization {
 	return o
 }
 
-// addUser adds a user to each of their organizations. They keep their id in the first: in the others they are other people.
+// addUser adds a user to each of their organizations. The user keeps their ID in the first organization and becomes a
+// separate user in each of the others.
 func (m *realmImport) addUser(source Source, user *realmUser, memberships []orgMembership) {
 	f := profile{givenName: user.FirstName, familyName: user.LastName, locale: user.attribute("locale"), inactive: !user.Enabled}
 	var err error
@@ -346,8 +350,8 @@ func (m *realmImport) addUser(source Source, user *realmUser, memberships []orgM
 	}
 }
 
-// addAccounts adds a user's accounts at the providers of an organization. A user who depends on another provider waits for its connection,
-// because a code by email would bypass it.
+// addAccounts adds the user's accounts at the organization's identity providers. A user who depends on a provider that
+// is not imported must wait for its connection, because signing in with an emailed code would bypass that provider.
 func (m *realmImport) addAccounts(person *api.ImportPerson, user *realmUser, o *Organization) {
 	brokered := false
 	for _, identity := range user.FederatedIdentities {

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// realmFlow is as much of Keycloak's AuthenticationFlowRepresentation as is read.
+// realmFlow is the subset of Keycloak's AuthenticationFlowRepresentation that the import uses.
 type realmFlow struct {
 	Alias                    string
 	AuthenticationExecutions []realmStep
@@ -21,10 +21,11 @@ type realmStep struct {
 
 const createUserStep = "idp-create-user-if-unique"
 
-// passiveSteps never turn a new user away.
+// passiveSteps are the authenticators that never reject a new user.
 var passiveSteps = []string{"idp-review-profile", "conditional-user-configured", "idp-add-organization-member"}
 
-// admissionRestriction returns why Keycloak may not have admitted every new user of a provider, or "" if the export shows that it did.
+// admissionRestriction returns the reason why Keycloak may have rejected some new users of an identity provider. It
+// returns "" if the export shows that Keycloak admitted all of them.
 func (r *realm) admissionRestriction(p *realmProvider) string {
 	flow := cmp.Or(p.FirstBrokerLoginFlowAlias, r.FirstBrokerLoginFlow, "first broker login")
 	switch creates, passes := r.simulateFlow(flow, make(map[string]bool)); {
@@ -38,8 +39,8 @@ func (r *realm) admissionRestriction(p *realmProvider) string {
 	return ""
 }
 
-// simulateFlow follows a flow as a new user would. It reports whether the flow creates the user, and whether it has only steps that everybody
-// passes.
+// simulateFlow traces the path of a new user through a flow. It reports whether the flow creates the user, and whether
+// every user passes all of its steps.
 func (r *realm) simulateFlow(alias string, seen map[string]bool) (creates, passes bool) {
 	i := slices.IndexFunc(r.AuthenticationFlows, func(f realmFlow) bool { return f.Alias == alias })
 	if i < 0 || seen[alias] {
@@ -59,7 +60,8 @@ func (r *realm) simulateFlow(alias string, seen map[string]bool) (creates, passe
 	return creates, true
 }
 
-// effectiveSteps returns the steps that Keycloak runs. It ignores alternatives beside a required step, and otherwise tries the first one first.
+// effectiveSteps returns the steps that Keycloak runs. If the flow has a required step, Keycloak ignores the
+// alternatives. Otherwise it starts with the alternative that has the lowest priority value.
 func (f *realmFlow) effectiveSteps() []realmStep {
 	var required, alternatives []realmStep
 	for _, step := range f.AuthenticationExecutions {

@@ -13,7 +13,7 @@ import (
 	"domicile/text"
 )
 
-// realmProvider is as much of Keycloak's IdentityProviderRepresentation as is read.
+// realmProvider is the subset of Keycloak's IdentityProviderRepresentation that the import uses.
 type realmProvider struct {
 	Alias, DisplayName, ProviderID string
 	FirstBrokerLoginFlowAlias      string
@@ -24,20 +24,21 @@ type realmProvider struct {
 	Config                         map[string]any
 }
 
-// realmProviderLink ties a provider to an organization. The organization names the provider, and since 26.8 the provider names the organization.
+// realmProviderLink links an identity provider to an organization. The organization refers to the provider, and since
+// Keycloak 26.8 the provider also refers to the organization.
 type realmProviderLink struct {
 	Alias, OrganizationID string
 	AutoMembership        *bool
 	OrganizationLinks     []realmProviderLink
 }
 
-// providerOwner is the organization that a provider becomes a connection of.
+// providerOwner is the organization in which an identity provider becomes a connection.
 type providerOwner struct {
-	target *Organization      // nil if there is none
-	org    *realmOrganization // empty for the organization of --organization
+	target *Organization      // nil if the provider belongs to no organization
+	org    *realmOrganization // zero value for the organization given by --organization
 }
 
-// providerLinks returns the providers that an organization or one of its domains names.
+// providerLinks returns the identity providers that the organization or its domains refer to.
 func (org *realmOrganization) providerLinks() []realmProviderLink {
 	links := slices.Clone(org.IdentityProviders)
 	for _, domain := range org.Domains {
@@ -48,7 +49,8 @@ func (org *realmOrganization) providerLinks() []realmProviderLink {
 	return links
 }
 
-// hasManualMembership reports whether new users of a provider did not become members of the organization.
+// hasManualMembership reports whether Keycloak was configured not to add the provider's new users to the organization
+// automatically.
 func (org *realmOrganization) hasManualMembership(p *realmProvider) bool {
 	links := slices.Clone(p.OrganizationLinks)
 	for _, link := range org.IdentityProviders {
@@ -61,7 +63,8 @@ func (org *realmOrganization) hasManualMembership(p *realmProvider) bool {
 	})
 }
 
-// domainsOf returns the organization's domains that are routed to a provider, or else those to which Google's accounts were limited.
+// domainsOf returns the organization's domains that are routed to the identity provider. If there are none, it returns
+// the organization's domains that are in the provider's Google hostedDomain setting.
 func (org *realmOrganization) domainsOf(p *realmProvider) []string {
 	var routed, hosted []string
 	for _, domain := range org.Domains {
@@ -79,7 +82,7 @@ func (org *realmOrganization) domainsOf(p *realmProvider) []string {
 	return hosted
 }
 
-// domains reads a setting with domains that are separated by commas.
+// domains returns the valid domains in a comma-separated setting.
 func (p *realmProvider) domains(setting string) (names []string) {
 	for item := range strings.SplitSeq(p.setting(setting), ",") {
 		if name, err := text.ParseDomain(item); err == nil && name != "" {
@@ -89,7 +92,7 @@ func (p *realmProvider) domains(setting string) (names []string) {
 	return names
 }
 
-// setting returns a value of the configuration. Keycloak exports strings, but also reads booleans.
+// setting returns a configuration value as a string. Keycloak exports strings, but also accepts booleans.
 func (p *realmProvider) setting(name string) string {
 	if set, ok := p.Config[name].(bool); ok {
 		return strconv.FormatBool(set)
@@ -98,7 +101,8 @@ func (p *realmProvider) setting(name string) string {
 	return strings.TrimSpace(value)
 }
 
-// issuer is optional in Keycloak. It is empty if it cannot be derived.
+// issuer returns the provider's issuer, or "" if it is unknown. The setting is optional in Keycloak, so the issuer may
+// have to be derived from other URLs.
 func (p *realmProvider) issuer() string {
 	if p.ProviderID == "google" {
 		return "https://accounts.google.com"
@@ -115,7 +119,7 @@ func (p *realmProvider) issuer() string {
 	return ""
 }
 
-// secret is empty if the export masks it with stars, or refers to a vault.
+// secret returns the client secret, or "" if the export masks it with asterisks or refers to a vault.
 func (p *realmProvider) secret() api.Secret {
 	secret := p.setting("clientSecret")
 	if strings.Trim(secret, "*") == "" || strings.HasPrefix(secret, "${") {
@@ -124,10 +128,11 @@ func (p *realmProvider) secret() api.Secret {
 	return api.Secret(secret)
 }
 
-// socialProviders are Keycloak's types of providers at which anybody can open an account.
+// socialProviders are the Keycloak provider types at which anyone can create an account.
 var socialProviders = strings.Fields("apple bitbucket facebook github gitlab google instagram linkedin linkedin-openid-connect microsoft paypal stackoverflow twitter")
 
-// allowsJustInTime reports whether Keycloak made every new user of a provider a member, and notes why not.
+// allowsJustInTime reports whether Keycloak added every new user of the identity provider to the organization. If not,
+// it adds a finding with the reason.
 func (m *realmImport) allowsJustInTime(p *realmProvider, owner providerOwner, domains []string) bool {
 	condition := m.admissionRestriction(p)
 	switch {

@@ -7,7 +7,7 @@ import (
 	"domicile/text"
 )
 
-// parseList reads a cell with several names, which may be an array of PostgreSQL or JSON.
+// parseList parses a cell that contains several names, as a delimited list, a PostgreSQL array or a JSON array.
 func parseList(cell string) (names []string) {
 	var elements []string
 	switch first, last := cell[:min(len(cell), 1)], cell[max(len(cell)-1, 0):]; {
@@ -29,7 +29,8 @@ func parseList(cell string) (names []string) {
 	return names
 }
 
-// splitCell splits a cell outside of quotation marks. Commas count only if there is no other separator.
+// splitCell splits a cell at the separators that are outside quotation marks. Commas are separators only if the cell
+// contains no other separator.
 func splitCell(cell string) (elements []string) {
 	separators, quoted := ",", false
 	if strings.ContainsAny(cell, ";|\n") {
@@ -44,7 +45,7 @@ func splitCell(cell string) (elements []string) {
 	return elements
 }
 
-// parsePostgresArray returns the elements of an array of any dimension, without those that are NULL.
+// parsePostgresArray returns the non-NULL elements of a PostgreSQL array of any dimension.
 func parsePostgresArray(cell string) (elements []string) {
 	var element strings.Builder
 	quoted, escaped, literal := false, false, false

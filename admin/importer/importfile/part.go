@@ -7,28 +7,29 @@ import (
 	"domicile/internal/api"
 )
 
-// Part is one request, and the rows that it has. A team or person may be in several.
+// Part is one import request and the rows that it was built from. A team or person may appear in several parts.
 type Part struct {
 	api.ImportPart
 	SourceTeams  []*Team
 	SourcePeople []*Person
 
 	org       *Organization
-	teamIndex map[int]int // where the organization's teams are in this part
+	teamIndex map[int]int // maps an index in org.Teams to an index in this part's Teams
 	steps     int
 	bytes     int
 }
 
-// Bounds of a part, well below those of the API. One row is added beyond them.
+// Size limits for a part. They are well below the API's limits, because a part may exceed them by one row.
 const (
 	maxPartPeople     = 500
 	maxPartSteps      = 1500 // rows and memberships
 	maxPartBytes      = 400 << 10
-	maxRowMemberships = 200 // a row with more is repeated
-	rowOverheadBytes  = 200 // besides its resource
+	maxRowMemberships = 200 // a row with more memberships is sent several times
+	rowOverheadBytes  = 200 // estimated size of a row without its resource
 )
 
-// Parts yields the requests for an organization's teams and people. Each has all the teams that its rows name, so that a dry run can try it alone.
+// Parts returns an iterator over the requests that import the organization's teams and people. Each request includes
+// all teams that its rows refer to, so that a dry run can process it independently.
 func (o *Organization) Parts() iter.Seq[*Part] {
 	return func(yield func(*Part) bool) {
 		p := o.newPart()
@@ -66,7 +67,8 @@ func (o *Organization) Parts() iter.Seq[*Part] {
 	}
 }
 
-// chunkMemberships yields at least one.
+// chunkMemberships splits memberships into chunks of at most maxRowMemberships. It yields one empty chunk if there are
+// none.
 func chunkMemberships(memberships []api.ImportPlace) iter.Seq[[]api.ImportPlace] {
 	if len(memberships) == 0 {
 		return slices.Values([][]api.ImportPlace{nil})
@@ -78,7 +80,7 @@ func (o *Organization) newPart() *Part {
 	return &Part{ImportPart: api.ImportPart{Organization: o.ImportOrganization}, org: o, teamIndex: make(map[int]int)}
 }
 
-// addTeam returns the position of one of the organization's teams in the part.
+// addTeam adds the organization's team i to the part if necessary, and returns its index in the part.
 func (p *Part) addTeam(i int) int {
 	index, ok := p.teamIndex[i]
 	if !ok {

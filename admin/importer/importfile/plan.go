@@ -23,20 +23,20 @@ type File struct {
 
 // Options are the settings that do not come from the files.
 type Options struct {
-	Organization        string            // of rows that name none
-	CreateOrganizations bool              // that the rows of a table name
-	Columns             map[string]string // the header of a field, where it has no usual one; empty: the field is not read
-	Realm               string            // of an export with several
-	SCIMReferences      bool              // the ids in SCIM lists are the SaaS's own
-	SCIM                api.ImportSCIM    // the path of all organizations that name none; the token of Organization
-	TrustEmails         bool              // all addresses count as verified, whatever the files say
-	LDAPUsers           bool              // Keycloak's copies of users of LDAP or another user storage are imported
+	Organization        string            // organization for rows that do not specify one
+	CreateOrganizations bool              // create missing organizations that table rows refer to
+	Columns             map[string]string // custom header by field; an empty header skips the field
+	Realm               string            // realm to import if the export has several
+	SCIMReferences      bool              // the IDs in SCIM lists are the SaaS application's own, and become reference IDs
+	SCIM                api.ImportSCIM    // default SCIM path for all organizations, and the token for Organization
+	TrustEmails         bool              // treat all email addresses as verified, regardless of the files
+	LDAPUsers           bool              // import Keycloak's copies of users from LDAP or another user storage
 
-	skipped      []string        // headers, see Column
-	extraColumns []columnMapping // for state fields that already have a column in Columns
+	skipped      []string        // normalized headers to skip; see SetColumn
+	extraColumns []columnMapping // additional columns for state fields that are already in Columns
 }
 
-// Plan is what the files have.
+// Plan is the parsed content of the import files.
 type Plan struct {
 	Organizations []*Organization
 	Findings      []Finding
@@ -44,7 +44,7 @@ type Plan struct {
 	options Options
 	known   map[string]*Organization
 	slugs   map[string]bool
-	headers map[string]bool // of all tables, as plain returns them
+	headers map[string]bool // normalized headers of all tables
 }
 
 // Source is the location of an item in the files, and its name there.
@@ -53,10 +53,10 @@ type Source struct {
 	What  string `json:"what"`
 }
 
-// Finding is something that is not imported.
+// Finding describes something that is not imported, and why.
 type Finding struct {
 	Source
-	Refused bool   `json:"refused"` // the whole row; otherwise a part of it, or data that is never imported
+	Refused bool   `json:"refused"` // true if the whole row was rejected; false for part of a row, or data that is never imported
 	Why     string `json:"why"`
 }
 
@@ -69,7 +69,7 @@ type Organization struct {
 	People      []*Person
 	SCIM        api.ImportSCIM
 
-	teams  map[matchKey]int // positions in Teams
+	teams  map[matchKey]int // indexes into Teams
 	people map[matchKey]*Person
 }
 
@@ -79,25 +79,26 @@ type Connection struct {
 	api.NewConnection
 }
 
-// Team is a team or group. Its positions are indexes into Organization.Teams.
+// Team is a team or group to import. Its memberships refer to teams by their index in Organization.Teams.
 type Team struct {
 	Source
 	api.ImportTeam
-	name string // folded
+	name string // case-folded
 }
 
-// Person is a person. Their positions are indexes into Organization.Teams.
+// Person is a user to import. Its memberships refer to teams by their index in Organization.Teams.
 type Person struct {
 	Source
 	api.ImportPerson
-	name     string // the folded user name
+	name     string // case-folded user name
 	inactive bool
 }
 
-// matchKey is a value by which two rows are recognized as the same team or person.
+// matchKey is a value that identifies two rows as the same team or person.
 type matchKey struct{ field, value string }
 
-// Read reads files in any of the formats, which it detects from their content. The error is about a file that cannot be read at all.
+// Read parses files in any supported format, which it detects from their content. It returns an error if a file cannot
+// be imported at all. Problems with individual rows are reported in Plan.Findings.
 func Read(files []File, options Options) (*Plan, error) {
 	p := &Plan{options: options, known: make(map[string]*Organization), slugs: make(map[string]bool), headers: make(map[string]bool)}
 	var realms keycloak
@@ -125,10 +126,11 @@ func Read(files []File, options Options) (*Plan, error) {
 	return p, nil
 }
 
-// readJSON reads one document, a list of them, or several in a row, as pages are saved one after the other.
+// readJSON parses a single JSON document, an array of documents, or concatenated documents, such as result pages that
+// were appended to one file.
 func readJSON(name string, text []byte, realms *keycloak, lists *scimLists) error {
 	decoder := json.NewDecoder(bytes.NewReader(text))
-	position := 0 // of a document in the file
+	position := 0 // position of the current document in the file
 	for decoder.More() {
 		var value json.RawMessage
 		if err := decoder.Decode(&value); err != nil {
@@ -169,7 +171,7 @@ func (p *Plan) addNote(source Source, reason string) {
 
 var errNoOrganization = errors.New("it belongs to no organization: give --organization")
 
-// defaultOrganization returns the organization of rows that name none.
+// defaultOrganization returns the organization for rows that do not specify one.
 func (p *Plan) defaultOrganization() (*Organization, error) {
 	if p.options.Organization == "" {
 		return nil, errNoOrganization
@@ -177,13 +179,14 @@ func (p *Plan) defaultOrganization() (*Organization, error) {
 	return p.findOrAddOrganization("--organization", api.ImportOrganization{KnownAs: p.options.Organization}), nil
 }
 
-// isKnownAs reports whether a row's name for an organization agrees with earlier rows.
+// isKnownAs reports whether name is consistent with the name that earlier rows gave the organization.
 func (o *Organization) isKnownAs(name string) bool {
 	name = directory.Fold(name)
 	return name == "" || o.KnownAs == "" || name == directory.Fold(o.KnownAs) || o.New != nil && name == directory.Fold(o.New.Name)
 }
 
-// checkOrganization refuses a row with the name and the id of two different organizations of earlier rows.
+// checkOrganization rejects a row whose organization name and organization ID belong to two different organizations in
+// earlier rows.
 func (p *Plan) checkOrganization(named api.ImportOrganization) error {
 	byID, byName := p.known["id "+named.ReferenceID], p.known["name "+directory.Fold(named.KnownAs)]
 	if named.ReferenceID != "" && byID != nil && byName != nil && !byID.isKnownAs(named.KnownAs) && conflicts(byName.ReferenceID, named.ReferenceID) {
@@ -192,8 +195,9 @@ func (p *Plan) checkOrganization(named api.ImportOrganization) error {
 	return nil
 }
 
-// findOrAddOrganization returns the named organization, and adds it if no earlier row has named it. An id with another name than before is
-// added again, so that the region checks that both identify the same organization.
+// findOrAddOrganization returns the named organization, adding it to the plan if no earlier row referred to it. A known
+// ID with a different name is added as a separate entry, so that the server checks that both identify the same
+// organization.
 func (p *Plan) findOrAddOrganization(where string, named api.ImportOrganization) *Organization {
 	byID, byName := "id "+named.ReferenceID, "name "+directory.Fold(named.KnownAs)
 	if o := p.known[byID]; o != nil && named.ReferenceID != "" && o.isKnownAs(named.KnownAs) {
@@ -220,7 +224,7 @@ func (p *Plan) findOrAddOrganization(where string, named api.ImportOrganization)
 	return o
 }
 
-// addEndpoint gives the organizations what the options say of SCIM.
+// addEndpoint applies the SCIM path and token from the options to the organizations.
 func (p *Plan) addEndpoint() error {
 	endpoint := p.options.SCIM
 	if endpoint.TokenSHA256 != "" || endpoint.Path != "" && len(p.Organizations) == 0 {
@@ -239,7 +243,7 @@ func (p *Plan) addEndpoint() error {
 	return nil
 }
 
-// maxResourceBytes is what the service keeps of one user or group, in bytes.
+// maxResourceBytes is the maximum size of a user or group that the server stores.
 const maxResourceBytes = 256 << 10
 
 var errTooLarge = fmt.Errorf("it has more than %d KiB", maxResourceBytes>>10)
@@ -255,13 +259,13 @@ func matchKeys(referenceID, scimID, name string) (keys []matchKey) {
 
 func conflicts(a, b string) bool { return a != "" && b != "" && a != b }
 
-// addPerson adds a person, or completes the one that an earlier row is about.
+// addPerson adds a person, or merges the row into the matching person from an earlier row.
 func (o *Organization) addPerson(next *Person) (*Person, error) {
 	if len(next.Resource) > maxResourceBytes {
 		return nil, errTooLarge
 	}
 	keys := matchKeys(next.ReferenceID, next.SCIMID, next.name)
-	if next.isUnverified() && next.name != "" { // It must not select the person of another row, unless neither has anything else.
+	if next.isUnverified() && next.name != "" { // An unverified address must not match another row, unless neither row has an ID.
 		keys = keys[:len(keys)-1]
 		if len(keys) == 0 {
 			keys = []matchKey{{"unverified name", next.name}}
@@ -277,7 +281,7 @@ func (o *Organization) addPerson(next *Person) (*Person, error) {
 		case conflicts(other.name, next.name) && (other.SCIMID == "") == (next.SCIMID == ""):
 			return nil, fmt.Errorf("%s has the same id and another address", other.Where)
 		case other.name != "" && next.name != "" && other.inactive != next.inactive && (other.SCIMID == "") == (next.SCIMID == ""):
-			other.mergeRestrictions(next) // Refusing this row must not drop its restrictions.
+			other.mergeRestrictions(next) // The row's restrictions must apply even though the row is rejected.
 			other.deactivate()
 			return nil, fmt.Errorf("%s is the same person, and only one of the two is active: a new person is imported as inactive", other.Where)
 		default:
@@ -287,7 +291,7 @@ func (o *Organization) addPerson(next *Person) (*Person, error) {
 	switch {
 	case match == nil:
 		match, o.People = next, append(o.People, next)
-	case next.name != "" && (match.name == "" || match.SCIMID == "" && next.SCIMID != ""): // the identity provider's data wins
+	case next.name != "" && (match.name == "" || match.SCIMID == "" && next.SCIMID != ""): // the identity provider's data takes precedence
 		match.Source, match.Resource, match.name, match.inactive = next.Source, next.Resource, next.name, next.inactive
 		match.KeepAttributes = next.KeepAttributes
 	}
@@ -301,7 +305,7 @@ func (o *Organization) addPerson(next *Person) (*Person, error) {
 	return match, nil
 }
 
-// merge adds what another row says of the same person. The restrictions of both rows apply.
+// merge adds the data of another row for the same person. The restrictions of both rows apply.
 func (p *Person) merge(other *Person) {
 	if p.EmailUnverified == nil {
 		p.EmailUnverified = other.EmailUnverified
@@ -323,7 +327,7 @@ func (p *Person) mergeRestrictions(other *Person) {
 	p.ProviderOnly, p.ProviderPending = p.ProviderOnly || other.ProviderOnly, p.ProviderPending || other.ProviderPending
 }
 
-// deactivate makes a person inactive, and keeps their other data.
+// deactivate marks the person as inactive and preserves their other attributes.
 func (p *Person) deactivate() {
 	attributes := make(map[string]json.RawMessage)
 	_ = json.Unmarshal(p.Resource, &attributes) // The resource was parsed when its row was read.
@@ -335,7 +339,8 @@ func (p *Person) deactivate() {
 
 func (p *Person) isUnverified() bool { return p.EmailUnverified != nil && *p.EmailUnverified }
 
-// rejectUnverifiedDuplicates removes the people whose unverified address somebody else has too. A verified address wins in any order of rows.
+// rejectUnverifiedDuplicates removes each person whose unverified email address is also used by another person. A
+// verified address takes precedence regardless of row order.
 func (p *Plan) rejectUnverifiedDuplicates(o *Organization) {
 	holders := make(map[string]*Person)
 	for _, person := range o.People {
@@ -353,7 +358,8 @@ func (p *Plan) rejectUnverifiedDuplicates(o *Organization) {
 	})
 }
 
-// addTeam is addPerson for a team, and returns its position. Only groups of the identity provider may share a name.
+// addTeam adds a team, or merges the row into the matching team from an earlier row, and returns the team's index. Only
+// groups from the identity provider may share a name.
 func (o *Organization) addTeam(next *Team) (int, error) {
 	if len(next.Resource) > maxResourceBytes {
 		return 0, errTooLarge
@@ -384,7 +390,7 @@ func (o *Organization) addTeam(next *Team) (int, error) {
 	return index, nil
 }
 
-// addConnection adds one, unless an earlier row has.
+// addConnection adds a connection, or merges it into an earlier one with the same issuer and client ID.
 func (o *Organization) addConnection(next *Connection) {
 	for _, other := range o.Connections {
 		if other.Issuer == next.Issuer && other.ClientID == next.ClientID {
@@ -395,7 +401,7 @@ func (o *Organization) addConnection(next *Connection) {
 			return
 		}
 	}
-	// The API takes neither null for a list nor an empty choice.
+	// The API rejects null lists and empty enum values.
 	next.Scopes, next.ACRValues, next.Domains = append([]string{}, next.Scopes...), []string{}, append([]string{}, next.Domains...)
 	next.AuthMethod, next.ResponseMode = cmp.Or(next.AuthMethod, string(directory.AuthBasic)), "query"
 	o.Connections = append(o.Connections, next)

@@ -29,7 +29,7 @@ func tryRead(options Options, contents ...string) (*Plan, error) {
 
 var acme = Options{Organization: "acme"}
 
-// requestsJSON returns all that would be sent.
+// requestsJSON returns all requests of the plan as JSON.
 func requestsJSON(p *Plan) string {
 	var parts []api.ImportPart
 	for _, o := range p.Organizations {
@@ -210,7 +210,8 @@ func TestParts_bounded(t *testing.T) {
 	}
 }
 
-// FuzzRead has seeds of all formats: whatever is read can be sent, and names teams that its part has.
+// FuzzRead checks that every part of a parsed plan can be marshaled and refers only to teams in that part. The seeds
+// cover all formats.
 func FuzzRead(f *testing.F) {
 	for _, seed := range []string{sampleRealm, sampleSCIMList, "sep=;\nid;email;teams;organization\n1;a@a.example;\"{A,B}\";Ö\n", encodeUTF16("email\ta\n"),
 		realmWith(`"config":{"issuer":"https://idp.example"}`, standardFlows), "email,email_verified,locked,frozen\n'a@a.example,0,2024-01-05,no\n"} {

@@ -18,7 +18,7 @@ const (
 	enterpriseSchema = "urn:ietf:params:scim:schemas:extension:enterprise:2.0:User"
 )
 
-// profile is a person's data from a file that is not SCIM.
+// profile holds a user's attributes from a file in a format other than SCIM.
 type profile struct {
 	userName, externalID, email                      string
 	name, givenName, familyName                      string
@@ -29,8 +29,8 @@ type profile struct {
 
 type object = map[string]any
 
-// toPerson returns a person with the profile as a SCIM User. Without a user name and an address, it has no resource and refers to an existing
-// person.
+// toPerson converts the profile to a Person with a SCIM User resource. If the profile has neither a user name nor an
+// email address, the result has no resource and refers to an existing user.
 func (f *profile) toPerson(source Source, ids api.ImportPerson) *Person {
 	userName := cmp.Or(f.userName, f.email)
 	p := &Person{Source: source, ImportPerson: ids, name: directory.Fold(userName), inactive: f.inactive}
@@ -49,11 +49,11 @@ func (f *profile) toPerson(source Source, ids api.ImportPerson) *Person {
 	if len(enterprise) > 0 {
 		user["schemas"], user[enterpriseSchema] = []string{userSchema, enterpriseSchema}, enterprise
 	}
-	p.Resource, _ = json.Marshal(user) // texts always marshal
+	p.Resource, _ = json.Marshal(user) // cannot fail for strings
 	return p
 }
 
-// nonEmptyObject makes an object of names and values, without those that are empty.
+// nonEmptyObject builds an object from name and value pairs, omitting empty values.
 func nonEmptyObject(pairs ...string) object {
 	o := make(object)
 	for i := 0; i < len(pairs); i += 2 {
@@ -64,18 +64,19 @@ func nonEmptyObject(pairs ...string) object {
 	return o
 }
 
-// newTeam returns a team with the name as a SCIM Group. Without a name it refers to an existing team.
+// newTeam returns a Team with a SCIM Group resource of the given name. If name is empty, the result has no resource and
+// refers to an existing team.
 func newTeam(where, name string, ids api.ImportTeam) *Team {
 	t := &Team{Source: Source{where, cmp.Or(name, ids.ReferenceID, ids.SCIMID)}, ImportTeam: ids, name: directory.Fold(name)}
 	if name != "" {
-		t.Resource, _ = json.Marshal(object{"schemas": []string{groupSchema}, "displayName": name}) // texts always marshal
+		t.Resource, _ = json.Marshal(object{"schemas": []string{groupSchema}, "displayName": name}) // cannot fail for strings
 	}
 	return t
 }
 
-// slugify makes a short name of a name.
+// slugify derives a URL slug from a name.
 func slugify(name string) string {
-	const maxLen = 55 // leaves room for a number
+	const maxLen = 55 // leaves room for a numeric suffix
 	unaccented := strings.Map(func(r rune) rune {
 		if unicode.Is(unicode.Mn, r) {
 			return -1

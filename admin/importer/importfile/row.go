@@ -17,22 +17,24 @@ func (r *row) source() Source {
 	return Source{r.where, directory.Truncate(cmp.Or(r.get("email"), r.get("user_name"), r.get("id"), r.get("team"), r.get("organization")), 254)}
 }
 
-// name returns a field that people read, in one line.
+// name returns the value of a human-readable field, normalized to a single line.
 func (r *row) name(field string) string {
 	name, _ := text.ParseName(strings.Join(strings.Fields(r.get(field)), " "))
 	return name
 }
 
-// reformattedNumber are numbers as spreadsheets show them: 1.2E+11, 1,234,567, 4711.0.
+// reformattedNumber matches numbers that a spreadsheet has reformatted, such as 1.2E+11, 1,234,567 or 4711.0.
 var reformattedNumber = regexp.MustCompile(`^(\d([.,]\d+)?[eE]\+\d+|\d{1,3}([., '’\x{a0}\x{202f}]\d{3})+([.,]0+)?|\d+[.,]0+)$`)
 
-// spreadsheetError is what spreadsheets show in place of a value, in some languages: #N/A, #REF!, #NAME?, Err:502, and ##### in a narrow column.
+// spreadsheetError matches the error values that spreadsheets display, in several languages. Examples are #N/A, #REF!,
+// #NAME?, Err:502, and ##### in a narrow column.
 var spreadsheetError = regexp.MustCompile(`^(#(N/[ADB]|NV|GETTING_DATA)|#[¡¿]?[\p{Lu}/0]{3,12}[!?]|#{3,}|Err:\d{3})$`)
 
-// typeName is what PowerShell and JavaScript write in place of a list or an object.
+// typeName matches the type names that PowerShell and JavaScript print instead of a list or object.
 var typeName = regexp.MustCompile(`^(System\.(\w+\[\]|Collections\..*)|Microsoft\.[\w.]+Collection|\[object Object\](,\[object Object\])*)$`)
 
-// checkCells refuses a row with a formula's error or a type's name in a column that is read: all such rows would be one person, or in one team.
+// checkCells rejects a row that has a formula error or a type name in a mapped column. Otherwise, all such rows would
+// be merged into one user or team.
 func (r *row) checkCells() error {
 	var problems []string
 	for field := range r.columns {
@@ -49,7 +51,8 @@ func (r *row) checkCells() error {
 	return nil
 }
 
-// checkIDs refuses ids that a spreadsheet has changed: they could match another person's row.
+// checkIDs rejects invalid IDs, and IDs that a spreadsheet has reformatted and that could therefore match another
+// user's row.
 func (r *row) checkIDs() error {
 	for _, field := range []string{"id", "scim_id", "external_id", "subject", "team_id", "team_scim_id", "organization_id", "organization"} {
 		if id := r.get(field); reformattedNumber.MatchString(id) {
@@ -131,7 +134,7 @@ func (p *Plan) addTeams(r *row, o *Organization, person *Person) {
 	}
 }
 
-// parsePerson returns the person of a row, or nil.
+// parsePerson returns the person that the row describes, or nil if it does not describe one.
 func (r *row) parsePerson(trustEmails bool) (*Person, error) {
 	ids := api.ImportPerson{ReferenceID: r.get("id"), SCIMID: r.get("scim_id"), KeepAttributes: r.get("scim_id") != ""}
 	f := profile{

@@ -14,14 +14,15 @@ import (
 	"domicile/internal/api"
 )
 
-// scimLists gathers the users and groups of ListResponses (RFC 7644 §3.4.2), which may come in any order.
+// scimLists collects the users and groups from SCIM ListResponses (RFC 7644 §3.4.2), which may be read in any order.
 type scimLists struct {
 	users, groups []*scimResource
 	unreadable    []Finding
-	totals        map[bool]int // totalResults of groups and of users, for lists of one kind
+	totals        map[bool]int // totalResults for groups (true) and users (false), from lists that contain only one kind
 }
 
-// scimResource is a user or group: what ties it to others, and the rest.
+// scimResource is a SCIM user or group. The attributes that identify it or link it to other resources are parsed, and
+// its importable attributes are kept as raw JSON.
 type scimResource struct {
 	ID          scimID
 	UserName    string
@@ -33,7 +34,7 @@ type scimResource struct {
 	attributes json.RawMessage
 }
 
-// hasMembershipAttribute reports whether a resource has a membership attribute, even an empty one.
+// hasMembershipAttribute reports whether the resource has a members or groups attribute, even an empty one.
 func (r *scimResource) hasMembershipAttribute() bool { return r.Members != nil || r.Groups != nil }
 
 type scimLink struct {
@@ -42,7 +43,7 @@ type scimLink struct {
 	Ref   string `json:"$ref"`
 }
 
-// scimID is a text, which some services send as a number.
+// scimID is a resource ID. It is a string, but some services send a JSON number.
 type scimID string
 
 // UnmarshalJSON implements json.Unmarshaler.
@@ -93,12 +94,13 @@ func (l *scimLists) read(name string, position int, document json.RawMessage) er
 	return nil
 }
 
-// coreAttributes are those of users and groups (RFC 7643 §3.1, §4.1, §4.2).
+// coreAttributes are the core attributes of SCIM users and groups (RFC 7643 §3.1, §4.1, §4.2).
 var coreAttributes = strings.Fields("schemas id externalId meta userName name displayName nickName profileUrl title userType preferredLanguage " +
 	"locale timezone active password emails phoneNumbers ims photos addresses groups entitlements roles x509Certificates members")
 
-// isResource reports whether a document outside a ListResponse is a SCIM user or group. It must name a schema of SCIM, or have only
-// SCIM's attributes in their usual spelling: the users of other APIs have an id and a name too.
+// isResource reports whether a document outside a ListResponse is a SCIM user or group. Users from other APIs also have
+// an ID and a name, so the document must declare a SCIM schema or contain only SCIM attributes in their standard
+// spelling.
 func isResource(document json.RawMessage) bool {
 	var attributes map[string]json.RawMessage
 	if json.Unmarshal(document, &attributes) != nil {
@@ -115,7 +117,8 @@ func isResource(document json.RawMessage) bool {
 	return true
 }
 
-// checkState refuses an active user with an attribute such as "enabled": false, which is not SCIM's and would be dropped.
+// checkState rejects an active user with a non-SCIM state attribute, such as "enabled": false, because the import would
+// drop that attribute.
 func checkState(attributes map[string]json.RawMessage) error {
 	if string(attributes["active"]) == "false" {
 		return nil
@@ -193,7 +196,8 @@ func (l *scimLists) addTo(p *Plan) error {
 	return errors.Join(l.checkComplete("users", l.users, l.totals[false]), l.checkComplete("groups", l.groups, l.totals[true]))
 }
 
-// checkComplete refuses lists that lack pages. The identity provider would treat missing users as deleted, and could not deactivate them.
+// checkComplete returns an error if pages of a list are missing. The identity provider would treat the missing users as
+// deleted and could not deactivate them.
 func (l *scimLists) checkComplete(kind string, resources []*scimResource, total int) error {
 	ids := make(map[scimID]bool, len(resources))
 	for _, r := range resources {
@@ -205,11 +209,11 @@ func (l *scimLists) checkComplete(kind string, resources []*scimResource, total 
 	return nil
 }
 
-// addMembers reads memberships from both sides, because services leave out either. A member that is in no list may come from an earlier
-// import.
+// addMembers reads memberships from both groups and users, because services may omit either side. A member that is not
+// in any list may exist from an earlier import.
 func (l *scimLists) addMembers(o *Organization) {
 	group := func(where string, id scimID) int {
-		index, _ := o.addTeam(newTeam(where, "", api.ImportTeam{SCIMID: string(id)})) // an id alone contradicts nothing
+		index, _ := o.addTeam(newTeam(where, "", api.ImportTeam{SCIMID: string(id)})) // a team with only an ID cannot conflict
 		return index
 	}
 	user := func(where string, id scimID) *Person {

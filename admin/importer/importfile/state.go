@@ -9,22 +9,23 @@ import (
 	"domicile/fsm/directory"
 )
 
-// The spellings of booleans in databases and in spreadsheets of some languages, and the account states of common services. All are in the
-// form that keyword returns.
+// These lists hold the spellings of booleans in databases and localized spreadsheets, and the account states of common
+// services. All entries are in the form that normalizeKeyword returns.
 var (
 	yesWords = strings.Fields("true t yes y 1 wahr ja vrai oui verdadero sí waar vero verdadeiro sim sant sand prawda")
 	noWords  = strings.Fields("false f no n 0 falsch nein faux non falso onwaar nee não falskt falsk nej fałsz")
 
-	// People whose password must be renewed have access: passwords are not imported.
+	// Users who must reset their password count as active, because passwords are not imported.
 	activeWords = strings.Fields("active enabled aktiv passwordexpired passwordreset recovery")
-	// Okta's accounts that are staged or provisioned have never been activated.
+	// In Okta, staged and provisioned accounts have never been activated.
 	inactiveWords = strings.Fields("inactive disabled deactivated suspended blocked banned locked lockedout archived deleted terminated " +
 		"deprovisioned staged provisioned pendinguseraction inaktiv deaktiviert gesperrt")
 
 	nullWords = []string{"", "null", "(null)", "<null>", "[null]", "none", "nil", "<nil>", "nan", "nat", "na", "n/a", "undefined", "-", "–", "—"}
 )
 
-// normalizeKeyword returns a cell in lower case, without separators between words. A sign stays: -1 is not 1.
+// normalizeKeyword lowercases a cell and removes the separators between words. A leading sign is kept, so that -1
+// differs from 1.
 func normalizeKeyword(cell string) string {
 	cell = strings.ToLower(cell)
 	if len(cell) < 2 {
@@ -36,10 +37,10 @@ func normalizeKeyword(cell string) string {
 var separators = strings.NewReplacer(" ", "", "_", "", "-", "")
 
 var (
-	// zeroTime is what MySQL, Go, .NET and Unix store for a time that is not set.
+	// zeroTime matches the values that MySQL, Go, .NET and Unix use for an unset time.
 	zeroTime = regexp.MustCompile(`^(0000-00-00|0001-01-01|1970-01-01|0?1[./]0?1[./](0001|1970)|00[./]00[./]0000)` +
 		`([ T]0?0:00(:00(\.0+)?)?| 12:00:00 AM)?( ?(Z|UTC|\+00(:?00)?)){0,2}$`)
-	// timePattern is a date with an optional time, a Unix time, or a spreadsheet's serial number of a day.
+	// timePattern matches a date with an optional time, a Unix timestamp, or a spreadsheet's serial date.
 	timePattern = regexp.MustCompile(`(?i)^(\d{1,4}[-./]\d{1,2}[-./]\d{1,4}([ T,].*)?|\d{8}(T\d{4,6}.*)?|\d{9,19}(\.\d+)?|[2-6]\d{4}([.,]\d+)?|` +
 		`(\pL+,? )?(\d{1,2}\.?[ -]\pL{3,}\.?,?[ -]\d{2,4}|\pL{3,}\.? \d{1,2},? \d{2,4})([ ,:].*)?)$`)
 )
@@ -48,14 +49,14 @@ func isNull(cell string) bool {
 	return slices.Contains(nullWords, strings.ToLower(cell)) || zeroTime.MatchString(cell)
 }
 
-// parseActive reads a boolean or an account state.
+// parseActive parses a boolean or an account state.
 func parseActive(cell string) (active, ok bool) {
 	word := normalizeKeyword(cell)
 	active = slices.Contains(yesWords, word) || slices.Contains(activeWords, word)
 	return active, active || slices.Contains(noWords, word) || slices.Contains(inactiveWords, word)
 }
 
-// parseFlag reads a boolean, or the time at which it became true.
+// parseFlag parses a boolean or a timestamp, such as a deletion time. A timestamp means true.
 func parseFlag(cell string) (set, ok bool) {
 	if word := normalizeKeyword(cell); isNull(cell) || slices.Contains(noWords, word) {
 		return false, true
@@ -66,7 +67,7 @@ func parseFlag(cell string) (set, ok bool) {
 	return set, set
 }
 
-// isSet reports whether any column of the field disabled or deleted is set.
+// isSet reports whether any column of the field, which is "disabled" or "deleted", is set.
 func (r *row) isSet(field string) (bool, error) {
 	found := false
 	for cell := range r.values(field) {
@@ -79,7 +80,7 @@ func (r *row) isSet(field string) (bool, error) {
 	return found, nil
 }
 
-// isInactive reports whether any column says that the person has no access.
+// isInactive reports whether any column marks the user as inactive.
 func (r *row) isInactive() (bool, error) {
 	inactive, err := r.isSet("disabled")
 	for cell := range r.values("active") {
@@ -92,14 +93,15 @@ func (r *row) isInactive() (bool, error) {
 	return inactive, err
 }
 
-// isRestricted reports whether a row is deleted or inactive.
+// isRestricted reports whether the row is marked as deleted or inactive.
 func (r *row) isRestricted() bool {
 	deleted, _ := r.isSet("deleted")
 	inactive, _ := r.isInactive()
 	return deleted || inactive
 }
 
-// parseUnverified returns whether the table marks an address as unverified, or nil if it does not say.
+// parseUnverified returns whether the row marks the email address as unverified, or nil if the row has no such
+// information.
 func (r *row) parseUnverified(address string) (*bool, error) {
 	listed := func(field string) bool {
 		return slices.ContainsFunc(parseList(r.get(field)), func(other string) bool { return directory.Fold(other) == directory.Fold(address) })
@@ -118,22 +120,23 @@ func (r *row) parseUnverified(address string) (*bool, error) {
 	return &unverified, nil
 }
 
-// Parts of headers, as plain returns them.
+// These patterns match parts of normalized headers.
 var (
-	// unrelatedHeader matches headers that are about something else than the account, such as mfa_enabled.
+	// unrelatedHeader matches headers that do not describe the state of the account itself, such as mfa_enabled.
 	unrelatedHeader = regexp.MustCompile(`mfa|2fa|2sv|otp|factor|twostep|sync|directory|password|newsletter|notification|marketing|sms|phone|marital|` +
 		`^last|token|trial|timezone|province|attempts`)
 	// negatedHeader matches headers such as account_non_locked.
 	negatedHeader = regexp.MustCompile(`(non|not|un)(locked|blocked|expired|disabled|suspended|banned|deleted)`)
-	// denyHeader matches the headers of columns that take access away if they are set.
+	// denyHeader matches the headers of columns that deny access when set.
 	denyHeader = regexp.MustCompile(`disabl|deactiv|inactiv|suspen|block|locked|lockout|banned|^(is)?ban$|frozen|delet|remov|discard|archiv|terminat|` +
 		`revok|denied|deprovision|offboard|expir|until|validto|leftat|leaver|leavedate|enddate|exitdate|unverif|unconfirm|sperr|deaktiv|inaktiv|gelöscht|austritt`)
-	// allowHeader matches the headers of columns that take access away unless they are set.
+	// allowHeader matches the headers of columns that deny access unless set.
 	allowHeader = regexp.MustCompile(`activ(e|ated)|enabled|status|approved|allowed|verif|confirm|(can|allow|may)(login|logon|signin)|hasaccess|aktiv|actif|activo|` +
 		`(account|user|member|lifecycle|login)state|estado|statut`)
 )
 
-// restrictionMatcher returns a function that reports whether a value in a column that is not read may restrict the account.
+// restrictionMatcher returns a function that reports whether a value in the unmapped column with this header may
+// restrict the account.
 func restrictionMatcher(header string) func(cell string) bool {
 	switch header = normalizeHeader(header); {
 	case unrelatedHeader.MatchString(header):
@@ -149,7 +152,7 @@ func restrictionMatcher(header string) func(cell string) bool {
 			set, _ := parseFlag(cell)
 			return !active && !set
 		}
-	case header == "state": // This is usually a part of an address.
+	case header == "state": // This is usually part of a postal address.
 		return func(cell string) bool {
 			word := normalizeKeyword(cell)
 			return slices.Contains(inactiveWords, word) || slices.Contains([]string{"0", "-1", "false", "pending", "invited", "closed", "expired", "frozen"}, word)
@@ -158,7 +161,8 @@ func restrictionMatcher(header string) func(cell string) bool {
 	return func(cell string) bool { return slices.Contains(inactiveWords, normalizeKeyword(cell)) }
 }
 
-// suggestField returns the field to suggest for a column that is not read. The wrong one would invert its values.
+// suggestField returns the state field that best fits an unmapped column. Suggesting the wrong field would invert the
+// meaning of the column's values.
 func suggestField(header string) string {
 	switch header = normalizeHeader(header); {
 	case denyHeader.MatchString(header) && !negatedHeader.MatchString(header):

@@ -19,7 +19,8 @@ import (
 	"domicile/text"
 )
 
-// fieldAliases are the fields of a table, each with its alternative headers. Headers are compared without case, spaces and punctuation.
+// fieldAliases maps each table field to its alternative headers. Header comparison ignores case, spaces and
+// punctuation.
 var fieldAliases = map[string]string{
 	"id":              "userid personid referenceid uid",
 	"email":           "mail emailaddress mailaddress useremail primaryemail workemail emailadresse",
@@ -65,7 +66,7 @@ var fieldAliases = map[string]string{
 	"scim_token_sha256": "scimtokenhash",
 }
 
-// Fields lists the names of the fields of a table.
+// Fields returns the sorted names of all table fields.
 func Fields() []string {
 	var names []string
 	for name := range fieldAliases {
@@ -84,7 +85,8 @@ func normalizeHeader(header string) string {
 	}, header)
 }
 
-// decode returns a file as UTF-8. Lines that are not valid UTF-8 are read as Windows-1252, which Western spreadsheets use.
+// decode returns the file's content as UTF-8. Lines that are not valid UTF-8 are decoded as Windows-1252, which
+// spreadsheets use in Western locales.
 func (p *Plan) decode(file File) ([]byte, error) {
 	if bytes.HasPrefix(file.Content, []byte("PK\x03\x04")) || bytes.HasPrefix(file.Content, []byte("\xD0\xCF\x11\xE0")) {
 		return nil, errors.New("is a workbook or an archive: save the sheet as CSV")
@@ -96,7 +98,7 @@ func (p *Plan) decode(file File) ([]byte, error) {
 	var decoded []byte
 	for line := range bytes.Lines(content) {
 		if !utf8.Valid(line) {
-			line, _ = charmap.Windows1252.NewDecoder().Bytes(line) // every byte has a character
+			line, _ = charmap.Windows1252.NewDecoder().Bytes(line) // cannot fail, since every byte maps to a character
 		}
 		decoded = append(decoded, line...)
 	}
@@ -104,18 +106,18 @@ func (p *Plan) decode(file File) ([]byte, error) {
 	return decoded, nil
 }
 
-// table is what the rows of a file share.
+// table describes the header and columns of a CSV file.
 type table struct {
 	file    string
 	header  []string
-	columns map[string][]int // by field
-	escaped []bool           // by column: every value starts with an apostrophe
+	columns map[string][]int // column indexes by field
+	escaped []bool           // per column, whether every value starts with an apostrophe
 }
 
-// has reports whether the table has a field.
+// has reports whether the table has a column for the field.
 func (t *table) has(field string) bool { return t.columns[field] != nil }
 
-// isMapped reports whether a column is that of a field.
+// isMapped reports whether the column is mapped to a field.
 func (t *table) isMapped(column int) bool {
 	for _, columns := range t.columns {
 		if slices.Contains(columns, column) {
@@ -147,7 +149,7 @@ func (r *row) get(field string) string {
 	return ""
 }
 
-// values iterates over the values of a field's columns.
+// values returns an iterator over the row's values in all columns of a field.
 func (r *row) values(field string) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for _, i := range r.columns[field] {
@@ -171,7 +173,7 @@ func cellAt(cells []string, i int) string {
 	return strings.TrimFunc(cells[i], text.IsBlank)
 }
 
-// unescape returns a cell without its spreadsheet escaping. A database's spelling of NULL becomes empty.
+// unescape removes spreadsheet escaping from a cell. It returns "" for the NULL markers of databases.
 func unescape(cell string) string {
 	if inner, formula := strings.CutPrefix(cell, `="`); formula && strings.HasSuffix(inner, `"`) {
 		return strings.TrimSuffix(inner, `"`)
@@ -187,7 +189,7 @@ func unescape(cell string) string {
 
 var separatorLine = regexp.MustCompile(`^"?(?i:sep)=([,;|\t])"?[,;\t]*\r?\n`)
 
-// maxTitleRows is how many rows may stand above the header.
+// maxTitleRows is the number of leading rows that are searched for the header.
 const maxTitleRows = 20
 
 func newReader(content []byte, separator rune) *csv.Reader {
@@ -196,7 +198,8 @@ func newReader(content []byte, separator rune) *csv.Reader {
 	return r
 }
 
-// readTable picks the separator and header line with the most known columns, and reads the rows below.
+// readTable selects the separator and header row that yield the most known columns, and then reads the rows below the
+// header.
 func (p *Plan) readTable(name string, content []byte) error {
 	separators := ",;\t|"
 	if match := separatorLine.FindSubmatch(content); match != nil {
@@ -248,7 +251,7 @@ func (p *Plan) readRows(t *table, r *csv.Reader) error {
 		case errors.Is(err, csv.ErrBareQuote):
 			p.reject(Source{Where: fmt.Sprint(t.file, ":", parseErr.StartLine)}, errors.New("a cell with a quotation mark must stand in quotation marks"))
 			continue
-		case parseErr != nil: // it may have swallowed the rows behind it
+		case parseErr != nil: // the malformed cell may have consumed the following rows
 			return fmt.Errorf("line %d has a quotation mark that is not closed, or text behind it", parseErr.StartLine)
 		case err != nil:
 			return err

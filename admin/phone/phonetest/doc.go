@@ -1,3 +1,3 @@
-// Package phonetest receives the requests of the telephone webhook and verifies them, for tests and for `domicile dev`.
-// It never forwards anything.
+// Package phonetest receives and verifies the requests of the phone webhook, for tests and for `domicile dev`. It never
+// forwards a message.
 package phonetest

@@ -20,10 +20,10 @@ import (
 	"domicile/internal/api"
 )
 
-// maxEnvelope bounds a line of an archive, as the API does.
+// maxEnvelope is the maximum length of an archive line in bytes. It matches the API's limit.
 const maxEnvelope = 1 << 20
 
-// readArchive passes each part of an archive to take, shows progress, and returns the index.
+// readArchive calls handle for each part of an archive, prints progress, and returns the archive's index.
 func readArchive(cmd *cobra.Command, in io.Reader, handle func(part *api.Envelope) error) (index api.Envelope, err error) {
 	counter, lastProgress := &countingReader{Reader: in}, time.Now()
 	lines := bufio.NewScanner(counter)
@@ -50,20 +50,20 @@ func readArchive(cmd *cobra.Command, in io.Reader, handle func(part *api.Envelop
 	return index, errors.Join(errors.New("the archive ends before its index: it is cut off, or not an archive"), lines.Err())
 }
 
-// callForOrganization runs an operation on an organization, which the path names by id.
+// callForOrganization runs an API operation on the organization with the given ID.
 func callForOrganization[In, Out any](ctx context.Context, c *client, o api.Operation[In, Out], id string, in any) (out Out, err error) {
 	method, path, _ := strings.Cut(o.Endpoint(url.PathEscape(id), url.PathEscape(id)), " ")
 	err = c.call(ctx, method, path, in, &out)
 	return out, err
 }
 
-// openArchive begins to download the archive of an organization.
+// openArchive starts downloading the archive of an organization.
 func (c *client) openArchive(ctx context.Context, id string, order api.ArchiveOrder) (io.ReadCloser, error) {
 	_, path, _ := strings.Cut(api.Do.CreateArchive.Endpoint(id, ""), " ")
 	return c.download(ctx, http.MethodPost, path, order)
 }
 
-// uploadArchive sends the parts of an archive that the cluster does not have yet, and returns the index.
+// uploadArchive uploads the parts of an archive that the cluster does not have yet, and returns the archive's index.
 func (c *client) uploadArchive(cmd *cobra.Command, archive io.Reader) (api.Envelope, error) {
 	uploads, ctx := errgroup.WithContext(cmd.Context())
 	uploads.SetLimit(maxConcurrentUploads)
@@ -85,5 +85,6 @@ func (c *client) uploadArchive(cmd *cobra.Command, archive io.Reader) (api.Envel
 	return index, err
 }
 
-// maxConcurrentUploads is small because the writes of other organizations queue behind the parts.
+// maxConcurrentUploads limits how many archive parts are uploaded in parallel. It is small because other organizations'
+// writes queue behind the uploads.
 const maxConcurrentUploads = 4

@@ -9,16 +9,18 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// Execute runs a command line.
+// Execute runs the root command with the given arguments.
 func Execute(ctx context.Context, root *cobra.Command, args []string) error {
 	root.SetArgs(escapeLegacyID(root, args))
 	return root.ExecuteContext(ctx)
 }
 
-// legacyID is an id from before ids began with a letter or digit: 32 bytes as base64url, of which one in 64 began with a hyphen.
+// legacyID matches an ID that starts with a hyphen. IDs now start with a letter or digit, but they used to be any 32
+// bytes in base64url, so one in 64 started with a hyphen.
 var legacyID = regexp.MustCompile(`^-[A-Za-z0-9_-]{42}$`)
 
-// escapeLegacyID moves an id that begins with a hyphen behind "--", so that it is not read as a flag. It is the command's last argument.
+// escapeLegacyID moves an ID that starts with a hyphen after "--", so that it is not parsed as a flag. It assumes that
+// the ID is the command's last positional argument.
 func escapeLegacyID(root *cobra.Command, args []string) []string {
 	i := slices.IndexFunc(args, legacyID.MatchString)
 	if i < 1 || slices.Contains(args[:i], "--") || takesValue(root, args, args[i-1]) {
@@ -27,7 +29,7 @@ func escapeLegacyID(root *cobra.Command, args []string) []string {
 	return slices.Concat(args[:i], args[i+1:], []string{"--", args[i]})
 }
 
-// takesValue reports whether a word of a command line is a flag of which the next word is the value.
+// takesValue reports whether arg is a flag that takes the next argument as its value.
 func takesValue(root *cobra.Command, args []string, arg string) bool {
 	cmd, _, err := root.Find(args)
 	if err != nil || !strings.HasPrefix(arg, "-") || strings.Contains(arg, "=") {

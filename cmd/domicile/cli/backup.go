@@ -29,7 +29,7 @@ func newBackupCommand() *cobra.Command {
 		newBackupProbeCommand(t), newBackupStartOverCommand(t))
 }
 
-// backupWarnings explains the codes of api.BackupWarning.
+// backupWarnings maps the codes of api.BackupWarning to messages.
 var backupWarnings = map[string]string{
 	api.BackupOnDataVolume:         backup.DataVolumeWarning,
 	string(backup.ReasonUnchecked): "backups are stopped, because the leader cannot check the backup location: run domicile backup probe there",
@@ -108,7 +108,7 @@ func newBackupCreateCommand(t *target) *cobra.Command {
 	return cmd
 }
 
-// downloadBackup writes the region's backup to w, and verifies it on the way if there is a key ring.
+// downloadBackup writes a backup of the region to w. If ring is not nil, it verifies the backup while downloading it.
 func (c *client) downloadBackup(ctx context.Context, w io.Writer, ring *seal.Keyring) (size int64, summary *storage.BackupSummary, err error) {
 	body, err := c.open(ctx, api.Do.GetBackup.Path)
 	if err != nil {
@@ -120,7 +120,7 @@ func (c *client) downloadBackup(ctx context.Context, w io.Writer, ring *seal.Key
 	if ring != nil {
 		verified, err := storage.VerifyBackup(bufio.NewReader(copied), ring)
 		if err != nil {
-			_, _ = io.Copy(io.Discard, body) // until then the node starts no other backup
+			_, _ = io.Copy(io.Discard, body) // the node starts no other backup until this one has been read
 			return 0, nil, err
 		}
 		summary = &verified
@@ -131,7 +131,7 @@ func (c *client) downloadBackup(ctx context.Context, w io.Writer, ring *seal.Key
 	return counter.size, summary, nil
 }
 
-// countingReader counts the bytes that are read.
+// countingReader counts the bytes read from a Reader.
 type countingReader struct {
 	io.Reader
 	size int64
@@ -183,21 +183,21 @@ func newBackupVerifyCommand(t *target) *cobra.Command {
 	return cmd
 }
 
-// backupReport is what is in a backup, for people and as JSON.
+// backupReport describes a backup. It is printed as a table or as JSON.
 type backupReport struct {
 	File     string `json:"file"`
-	Name     string `json:"name,omitempty"` // in the backup location
-	Size     int64  `json:"size"`           // bytes of the file
+	Name     string `json:"name,omitempty"` // name in the backup location
+	Size     int64  `json:"size"`           // file size in bytes
 	Verified bool   `json:"verified"`
 	ledgerReport
 }
 
-// ledgerReport is what a copy of a region's data holds.
+// ledgerReport summarizes a copy of a region's data.
 type ledgerReport struct {
 	Region        string    `json:"region"`
 	Cluster       string    `json:"cluster"`
 	Seq           uint64    `json:"seq"`
-	Time          time.Time `json:"time"` // of the last change
+	Time          time.Time `json:"time"` // time of the last change
 	Key           string    `json:"key"`
 	Digest        string    `json:"digest"`
 	Organizations int       `json:"organizations"`

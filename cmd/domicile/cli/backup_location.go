@@ -20,7 +20,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// backupLocation is the backup location that a node's configuration names. Its commands need no running region.
+// backupLocation is the backup location from a node's configuration file. Commands that use it do not need a running
+// region.
 type backupLocation struct {
 	store   *backup.Store
 	keyring *seal.Keyring
@@ -40,7 +41,7 @@ func openBackupLocation(ctx context.Context, file string) (backupLocation, error
 	return backupLocation{store, keyring}, err
 }
 
-// find selects a backup, and warns if it may be of the wrong region.
+// find returns the backup that selector identifies, and prints a warning if the backup may belong to the wrong region.
 func (l backupLocation) find(cmd *cobra.Command, selector string) (backup.Backup, *backup.Discontinuity, error) {
 	stop := showWaiting(cmd.ErrOrStderr(), l.store.Location)
 	found, doubt, err := l.store.Select(cmd.Context(), selector)
@@ -51,7 +52,7 @@ func (l backupLocation) find(cmd *cobra.Command, selector string) (backup.Backup
 	return found, doubt, err
 }
 
-// read passes a backup to f, and shows how far f has read it.
+// read calls f with a reader for the named backup, and prints progress while f reads.
 func (l backupLocation) read(cmd *cobra.Command, name string, f func(*backupReader) error) error {
 	d := &backupReader{open: func() (io.ReadCloser, error) { return l.store.Location.Open(cmd.Context(), name) }}
 	defer showProgress(cmd.ErrOrStderr(), func() string { return fmt.Sprintf("reading %s: %s", name, formatBytes(d.offset.Load())) })()
@@ -59,12 +60,12 @@ func (l backupLocation) read(cmd *cobra.Command, name string, f func(*backupRead
 	return f(d)
 }
 
-// backupReader reads a backup from its location. It can seek only to the start, from where it downloads the backup again.
+// backupReader reads a backup from the backup location. It can only seek to the start, which restarts the download.
 type backupReader struct {
 	open   func() (io.ReadCloser, error)
 	body   io.ReadCloser
 	offset atomic.Int64
-	size   int64 // the highest offset so far
+	size   int64 // highest offset reached so far
 }
 
 // Read implements io.Reader.
@@ -98,7 +99,7 @@ func (d *backupReader) close() {
 	}
 }
 
-// verify proves that a backup restores, and copies it to w on the way.
+// verify checks that a backup can be restored, and copies the backup to w while reading it.
 func (l backupLocation) verify(cmd *cobra.Command, name string, w io.Writer) (report backupReport, err error) {
 	err = l.read(cmd, name, func(d *backupReader) error {
 		summary, err := storage.VerifyBackupOf(bufio.NewReader(io.TeeReader(d, w)), l.keyring, l.store.Identity)
@@ -112,7 +113,7 @@ func (l backupLocation) verify(cmd *cobra.Command, name string, w io.Writer) (re
 	return report, err
 }
 
-// listedBackup is a row of backup list --config.
+// listedBackup is one row in the output of "backup list --config".
 type listedBackup struct {
 	api.Backup
 	Seq     uint64    `json:"seq"`
@@ -121,7 +122,8 @@ type listedBackup struct {
 	Problem string    `json:"problem,omitempty"`
 }
 
-// listBackupsInLocation prints the backups in a location with what their first lines say.
+// listBackupsInLocation prints the backups in the backup location, with the metadata from the first line of each
+// backup.
 func listBackupsInLocation(cmd *cobra.Command, t *target, file string) error {
 	l, err := openBackupLocation(cmd.Context(), file)
 	if err != nil {
@@ -189,7 +191,7 @@ func newBackupGetCommand(t *target) *cobra.Command {
 	return cmd
 }
 
-// verifyBackupInLocation is backup verify with --config.
+// verifyBackupInLocation implements "backup verify --config".
 func verifyBackupInLocation(cmd *cobra.Command, t *target, file, selector string) error {
 	l, err := openBackupLocation(cmd.Context(), file)
 	if err != nil {

@@ -27,7 +27,7 @@ import (
 	"domicile/test/port"
 )
 
-// stoppedNode is the configuration of a node that does not run, with a backup directory.
+// stoppedNode is the configuration of a node that is not running, with a backup directory.
 type stoppedNode struct {
 	t        *testing.T
 	dir      string
@@ -66,7 +66,7 @@ func (n *stoppedNode) must(err error) {
 
 func (n *stoppedNode) path(name string) string { return filepath.Join(n.dir, name) }
 
-// writeBackup writes the backup of a new ledger of v0.11 with some changes.
+// writeBackup writes a backup of a new ledger at the level of v0.11, after applying the given number of changes.
 func (n *stoppedNode) writeBackup(name string, changes int) {
 	ledger := fsmtest.New(n.t, state.Identity{Region: "us", Cluster: n.identity.Cluster}, command.EighthLevel)
 	for i := range changes {
@@ -77,7 +77,8 @@ func (n *stoppedNode) writeBackup(name string, changes int) {
 	n.must(WriteFile(n.t.Context(), n.path(name), func(w io.Writer) error { return storage.WriteBackup(w, view, n.keyring, n.identity) }))
 }
 
-// expect runs a command with the configuration, and checks its exit status and a pattern in all that it prints.
+// expect runs a command with the node's configuration. It checks the exit status, and that the output and error message
+// together match pattern.
 func (n *stoppedNode) expect(code int, pattern string, args ...string) {
 	n.t.Helper()
 	out, errMsg, got := (&shell{t: n.t}).runRaw("", append(args, "--config", n.path("domicile.yaml"))...)
@@ -130,7 +131,8 @@ func TestBackupLocation_rejectsInvalidUsageAndCorruptBackups(t *testing.T) {
 	}
 }
 
-// withBackups gives a shell's region a backup directory. open is Store.Open.
+// withBackups returns a newShell option that gives the region a backup directory. open is used as the backup store's
+// Open function.
 func withBackups(dir string, open func(io.Reader) (io.Reader, error)) func(*services.Parts) {
 	return func(p *services.Parts) {
 		p.Backups = &backup.Store{Location: backup.Directory{Path: dir, AllowLocalDisk: true}, Identity: admintest.Identity, Open: open}
@@ -150,7 +152,7 @@ func TestOrgRestore_doesNotWaitForAFailedLocation(t *testing.T) {
 	}
 }
 
-// watchWriter is an output that calls a function once it has a text.
+// watchWriter is a writer that calls onMatch whenever a write contains text.
 type watchWriter struct {
 	text    string
 	onMatch func()
@@ -163,7 +165,7 @@ func (w watchWriter) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// runAndWatch runs a command, and calls seen when it prints a text to standard error.
+// runAndWatch runs a command, and calls onMatch when the command prints text to standard error.
 func (s *shell) runAndWatch(ctx context.Context, address, text string, onMatch func(), args ...string) error {
 	root := New("test")
 	root.SetErr(watchWriter{text, onMatch})
@@ -190,7 +192,7 @@ func TestClient_printsReasonWhileRetrying(t *testing.T) {
 	}
 }
 
-// The backup fails only after the command has shown progress, and so after the response has begun.
+// The backup fails only after the command has printed progress, so the error arrives after the response has started.
 func TestBackupNow_showsProgressAndLateErrors(t *testing.T) {
 	progressSeen, markSeen := context.WithTimeout(t.Context(), time.Minute)
 	defer markSeen()

@@ -45,7 +45,8 @@ func newBackupNowCommand(t *target) *cobra.Command {
 	}
 }
 
-// followBackup prints the lines of progress in a response, and returns the line that names the backup.
+// followBackup prints the progress lines of a streamed response, and returns the final line, which identifies the
+// backup.
 func followBackup(body io.Reader, progress io.Writer) (api.BackupProgress, error) {
 	for lines := json.NewDecoder(body); ; {
 		var line api.BackupProgress

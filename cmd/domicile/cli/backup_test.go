@@ -8,8 +8,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// The shell's region has no cluster, so its backups are in clear and never verify: what is tested is what becomes of the
-// file. Real backups are in test/e2e.
+// The test region has no cluster, so its backups are unencrypted and always fail verification. This test only checks
+// how the output file is handled. Real backups are tested in test/e2e.
 func TestBackupCreate_writesFileOnlyOnSuccess(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")

@@ -21,7 +21,7 @@ func newBrandCommand() *cobra.Command {
 		newActionCommand(t, "delete", do.DeleteBrand, "Delete an organization's brand, with its logo", "Organization %s has the region's brand."))
 }
 
-// logoRow says what the logo is; --json has the file.
+// logoRow returns a table row with the format and size of the logo. The image itself appears only in JSON output.
 func logoRow(b *api.Brand) [][]string {
 	format, encoded, ok := strings.Cut(strings.TrimPrefix(b.Logo, "data:"), ";base64,")
 	if !ok {
@@ -58,7 +58,8 @@ func newBrandSetCommand(n resource[api.Brand]) *cobra.Command {
 	return cmd
 }
 
-// readLogo returns a file in the API's format. If it is too large, it reads just enough for the region to refuse it.
+// readLogo returns the contents of a logo file in base64, as the API expects. If the file is too large, readLogo reads
+// just enough of it for the region to reject it.
 func readLogo(path string, stdin io.Reader) (string, error) {
 	switch {
 	case path == "":

@@ -12,7 +12,8 @@ import (
 	"domicile/internal/api"
 )
 
-// orgTransfer takes an organization from one cluster to another, which never talk to each other.
+// orgTransfer moves or copies an organization from one cluster to another. All data passes through the client, because
+// clusters never talk to each other.
 type orgTransfer struct {
 	*target
 	cmd         *cobra.Command
@@ -38,7 +39,8 @@ func newOrgCopyCommand(t *target) *cobra.Command {
 	})
 }
 
-// newTransferCommand completes a command that talks to two clusters.
+// newTransferCommand completes cmd with the flags that select a destination cluster, and with a RunE function that
+// connects to both clusters and calls run.
 func newTransferCommand(t *target, run func(*orgTransfer, context.Context) error, cmd *cobra.Command) *cobra.Command {
 	c, dst := &orgTransfer{target: t, cmd: cmd}, new(target)
 	cmd.Flags().StringVar(&dst.url, "to-url", "", "address of the other cluster")
@@ -78,7 +80,7 @@ func (c *orgTransfer) copy(ctx context.Context) error {
 	return c.printArrival(c.cmd, &arrival)
 }
 
-// move continues a move from its current state.
+// move starts a move, or resumes it from its current state.
 func (c *orgTransfer) move(ctx context.Context) error {
 	move, err := callForOrganization(ctx, c.from, api.Do.GetMove, c.id, nil)
 	if err == nil && (move.Other == nil || move.State == "arrived" || move.Other.Cluster != c.destination.Cluster) {
@@ -128,7 +130,7 @@ func (c *orgTransfer) switchOver(ctx context.Context) (api.Arrival, error) {
 	return arrival, err
 }
 
-// copyAndImport transfers an archive and imports it.
+// copyAndImport copies an archive to the destination cluster and imports it.
 func (c *orgTransfer) copyAndImport(ctx context.Context, order api.ArchiveOrder) (api.Arrival, error) {
 	index, err := c.copyParts(ctx, order)
 	if err != nil {
@@ -141,7 +143,7 @@ func (c *orgTransfer) copyAndImport(ctx context.Context, order api.ArchiveOrder)
 	return arrival, nil
 }
 
-// copyParts uploads the parts that the other cluster lacks, and returns their index.
+// copyParts uploads the archive parts that the destination cluster does not have yet, and returns the archive's index.
 func (c *orgTransfer) copyParts(ctx context.Context, order api.ArchiveOrder) (api.Envelope, error) {
 	existing, err := callForOrganization(ctx, c.to, api.Do.ListArchiveParts, c.id, nil)
 	if err != nil {

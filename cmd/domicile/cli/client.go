@@ -29,18 +29,18 @@ import (
 	"domicile/text"
 )
 
-// target says which region's administration API a command talks to, and how its answer is printed.
+// target holds the flags that select the region whose administration API a command calls, and the output format.
 type target struct {
 	url       string
 	tokenFile string
 	dev       string
 	region    string
-	owner     string          // set by a flag: the command is about this organization instead of the region
-	progress  *progressWriter // nil before flags is called
+	owner     string          // organization that the command applies to, set by a flag; empty for the whole region
+	progress  *progressWriter // nil until addFlags is called
 	Output
 }
 
-// addFlags adds the flags that every client command has.
+// addFlags adds the flags that all API client commands share.
 func (t *target) addFlags(cmd *cobra.Command) {
 	t.progress = &progressWriter{stderr: cmd.ErrOrStderr}
 	f := cmd.PersistentFlags()
@@ -51,7 +51,7 @@ func (t *target) addFlags(cmd *cobra.Command) {
 	t.AddFlag(cmd)
 }
 
-// client resolves the address and the token.
+// client returns an API client for the region and token that the flags or environment variables select.
 func (t *target) client() (*client, error) {
 	c, err := t.resolve()
 	if err != nil {
@@ -90,7 +90,7 @@ func (t *target) resolve() (*client, error) {
 	return newClient(strings.TrimSuffix(strings.TrimRight(address, "/"), "/api/v1"), seal.NewSecret(credential)), nil
 }
 
-// organization is client for a command about one organization: it also finds out the organization's path.
+// organization returns an API client and the API path of the named organization.
 func (t *target) organization(cmd *cobra.Command, name string) (*client, string, error) {
 	c, err := t.client()
 	if err != nil {
@@ -115,19 +115,19 @@ func (t *target) devClient() (*client, error) {
 	return nil, Usagef("the dev installation has no region %q, only %s", t.region, strings.Join(known, ", "))
 }
 
-// client speaks to the administration API of one region.
+// client calls the administration API of one region.
 type client struct {
 	base          string
 	token         seal.Secret
 	http          *http.Client
-	retryTimeout  time.Duration   // how long it retries while the region is busy; 0: no retries
-	maxRetryAfter time.Duration   // it gives up if Retry-After is this long; 0: never
-	progress      *progressWriter // gets the reason for a longer wait; nil: nobody does
+	retryTimeout  time.Duration   // how long to retry while the region is busy; 0 disables retries
+	maxRetryAfter time.Duration   // stop retrying if Retry-After is at least this long; 0 means no limit
+	progress      *progressWriter // receives the reason for a long wait; may be nil
 }
 
 const (
 	clientTimeout   = 30 * time.Second
-	maxResponseSize = 64 << 20 // bytes; a page of users may have large documents
+	maxResponseSize = 64 << 20 // in bytes; a page of users can contain large documents
 )
 
 func newClient(base string, token seal.Secret) *client {
@@ -136,7 +136,7 @@ func newClient(base string, token seal.Secret) *client {
 		token: token,
 		http: &http.Client{
 			Timeout:       clientTimeout,
-			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }, // the token stays here
+			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }, // never send the token to a redirect target
 		},
 	}
 }
@@ -152,11 +152,11 @@ type apiError struct {
 	Also    []api.Fault        `json:"also"`
 	Preview *api.AccessPreview `json:"access_preview"`
 
-	retryAfter time.Duration // when to retry (Retry-After); 0: not given
+	retryAfter time.Duration // from the Retry-After header; 0 if the header is absent
 }
 
-// Error returns the detail and field of each problem with the request. For server errors it adds the request id, by which the operator finds the
-// request in the logs.
+// Error returns the field and detail of each problem with the request. For server errors it adds the request ID, which
+// the operator can use to find the request in the logs.
 func (e *apiError) Error() string {
 	msg := e.Detail
 	if msg == "" {
@@ -173,7 +173,7 @@ func (e *apiError) Error() string {
 	return msg
 }
 
-// errorStatus returns the status of a refusal, and 0 for any other error.
+// errorStatus returns the HTTP status of an API error, or 0 for any other error.
 func errorStatus(err error) int {
 	if apiErr, ok := errors.AsType[*apiError](err); ok {
 		return apiErr.Status
@@ -181,7 +181,7 @@ func errorStatus(err error) int {
 	return 0
 }
 
-// formatFieldError is what is wrong with a field.
+// formatFieldError prefixes detail with the field name, unless detail already starts with it.
 func formatFieldError(field, detail string) string {
 	if field == "" || strings.HasPrefix(detail, field) {
 		return detail
@@ -189,7 +189,8 @@ func formatFieldError(field, detail string) string {
 	return field + ": " + detail
 }
 
-// enableBulkMode prepares a client for thousands of requests: it waits while the region is busy, and keeps its connections.
+// enableBulkMode prepares the client for thousands of requests. The client then retries while the region is busy, and
+// keeps enough idle connections for concurrent requests.
 func (c *client) enableBulkMode() {
 	transport := http.DefaultTransport.(*http.Transport).Clone()
 	transport.MaxIdleConnsPerHost = bulkConcurrency
@@ -199,7 +200,8 @@ func (c *client) enableBulkMode() {
 // bulkConcurrency is the number of concurrent requests in a bulk job.
 const bulkConcurrency = 8
 
-// runConcurrently runs a function for each of n items, several at a time.
+// runConcurrently calls run for each index from 0 to n-1, with up to bulkConcurrency calls in parallel, and returns the
+// first error.
 func runConcurrently(ctx context.Context, n int, run func(ctx context.Context, i int) error) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(bulkConcurrency)
@@ -209,7 +211,8 @@ func runConcurrently(ctx context.Context, n int, run func(ctx context.Context, i
 	return group.Wait()
 }
 
-// withRetry retries while a busy region asks for it, until the client's patience is used up.
+// withRetry calls send, and retries for as long as the region responds with Retry-After and the client's retry limits
+// allow.
 func (c *client) withRetry(ctx context.Context, send func() error) error {
 	start := time.Now()
 	for deadline := start.Add(c.retryTimeout); ; {
@@ -227,7 +230,8 @@ func (c *client) withRetry(ctx context.Context, send func() error) error {
 	}
 }
 
-// call sends in as JSON and decodes the response into out; both are optional. Refusals are *apiError.
+// call sends in as JSON and decodes the response into out. Both may be nil. Error responses of the API are returned as
+// *apiError.
 func (c *client) call(ctx context.Context, method, path string, in, out any) error {
 	return c.withRetry(ctx, func() error { return c.callOnce(ctx, method, path, in, out) })
 }
@@ -278,12 +282,13 @@ func (c *client) callOnce(ctx context.Context, method, path string, in, out any)
 	return nil
 }
 
-// open starts to read a response of any size. The usual timeout applies until the response begins, and none after that.
+// open sends a GET request and returns the response body, which may be of any size. The usual timeout applies only
+// until the response headers arrive.
 func (c *client) open(ctx context.Context, path string) (io.ReadCloser, error) {
 	return c.download(ctx, http.MethodGet, path, nil)
 }
 
-// download is open for any request.
+// download is like open, but for any method and request body.
 func (c *client) download(ctx context.Context, method, path string, in any) (body io.ReadCloser, err error) {
 	err = c.withRetry(ctx, func() error {
 		body, err = c.downloadOnce(ctx, method, path, in)
@@ -316,7 +321,8 @@ func (c *client) downloadOnce(ctx context.Context, method, path string, in any) 
 	return nil, parseErrorResponse(resp, body)
 }
 
-// listPages yields the rows of a list page by page, with the largest page size that the region allows.
+// listPages returns an iterator over the pages of a list, using the largest page size that the region allows. The items
+// are read from the given field of each response.
 func listPages[T any](ctx context.Context, c *client, path, field string, query url.Values) iter.Seq2[[]T, error] {
 	return func(yield func([]T, error) bool) {
 		query := maps.Clone(query)
@@ -347,7 +353,7 @@ func listPages[T any](ctx context.Context, c *client, path, field string, query 
 	}
 }
 
-// listAll gets the rows of a list from all its pages, or the first limit of them; 0 is all.
+// listAll fetches the items of a list from all of its pages. If limit is positive, it returns at most limit items.
 func listAll[T any](ctx context.Context, c *client, path, field string, query url.Values, limit int) ([]T, error) {
 	all := []T{}
 	for rows, err := range listPages[T](ctx, c, path, field, query) {
@@ -372,12 +378,12 @@ func parseErrorResponse(resp *http.Response, body []byte) error {
 	return &e
 }
 
-// organizationIDPattern is what the ids of organizations look like.
+// organizationIDPattern matches the ID of an organization.
 var organizationIDPattern = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
 
 var errSlugLookupForbidden = errors.New("this key has not the right organizations:read, which finds an organization by its slug")
 
-// organizationNotFoundError is the error for a name that matches no organization.
+// organizationNotFoundError is returned for a slug or ID that matches no organization.
 type organizationNotFoundError string
 
 // Error implements error.
@@ -385,7 +391,7 @@ func (n organizationNotFoundError) Error() string {
 	return fmt.Sprintf("there is no organization %q", string(n))
 }
 
-// resolveOrganization resolves a slug or id to the organization's path.
+// resolveOrganization returns the API path of the organization with the given slug or ID.
 func (c *client) resolveOrganization(ctx context.Context, name string) (string, error) {
 	name, err := text.ParseSlug(name)
 	switch {
@@ -412,7 +418,7 @@ func (c *client) resolveOrganization(ctx context.Context, name string) (string, 
 	switch errorStatus(err) {
 	case http.StatusNotFound:
 		return "", organizationNotFoundError(name)
-	case http.StatusMisdirectedRequest: // it has moved; some operations are still answered
+	case http.StatusMisdirectedRequest: // the organization has moved, but some operations still work here
 		return path, nil
 	}
 	return path, err

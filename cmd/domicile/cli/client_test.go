@@ -23,13 +23,13 @@ import (
 
 const testToken = servicestest.OperatorToken
 
-// shell runs command lines against a region on loopback.
+// shell runs commands against a test region that is served on loopback.
 type shell struct {
 	t         *testing.T
 	ledger    *fsmtest.Ledger
 	dns       *dnstest.Server
 	url       string
-	tokenFile string // with the operator's token
+	tokenFile string // contains the operator token
 }
 
 func newShell(t *testing.T, options ...func(*services.Parts)) *shell {
@@ -52,11 +52,11 @@ func newShell(t *testing.T, options ...func(*services.Parts)) *shell {
 	server := httptest.NewServer(handler)
 	t.Cleanup(server.Close)
 	s := &shell{t: t, ledger: ledger, dns: dns, url: server.URL, tokenFile: writeFile(t, "token", testToken+"\n")}
-	s.run("settings", "set", "--new-scim", "active", "--request-rate", "-1") // as in development
+	s.run("settings", "set", "--new-scim", "active", "--request-rate", "-1") // same settings as in development mode
 	return s
 }
 
-// writeFile makes a file that only its owner reads.
+// writeFile creates a temporary file that only its owner can read, and returns its path.
 func writeFile(t *testing.T, name, content string) string {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), name)
@@ -66,7 +66,7 @@ func writeFile(t *testing.T, name, content string) string {
 	return file
 }
 
-// runRaw runs a command line as it is and returns its output, its complaint and its exit status.
+// runRaw runs a command line without adding any flags. It returns the output, the error message and the exit status.
 func (s *shell) runRaw(stdin string, args ...string) (string, string, int) {
 	s.t.Helper()
 	var out bytes.Buffer
@@ -81,7 +81,7 @@ func (s *shell) runRaw(stdin string, args ...string) (string, string, int) {
 	return out.String(), err.Error(), ExitCode(err)
 }
 
-// run adds where the region is. The command must succeed.
+// run runs a command against the test region and returns its output. It fails the test if the command fails.
 func (s *shell) run(args ...string) string {
 	s.t.Helper()
 	out, errMsg, code := s.runRaw("", append(args, "--url", s.url, "--token-file", s.tokenFile)...)
@@ -91,7 +91,8 @@ func (s *shell) run(args ...string) string {
 	return out
 }
 
-// expectError checks exit status and a part of the complaint.
+// expectError runs a command against the test region. It checks the exit status, and that the error message contains
+// part.
 func (s *shell) expectError(code int, part string, args ...string) {
 	s.t.Helper()
 	out, errMsg, got := s.runRaw("", append(args, "--url", s.url, "--token-file", s.tokenFile)...)
@@ -100,7 +101,7 @@ func (s *shell) expectError(code int, part string, args ...string) {
 	}
 }
 
-// runJSON is run with -o json, read.
+// runJSON runs a command with -o json and decodes its output into v.
 func (s *shell) runJSON(v any, args ...string) {
 	s.t.Helper()
 	if err := json.Unmarshal([]byte(s.run(append(args, "-o", "json")...)), v); err != nil {
@@ -260,7 +261,7 @@ func TestTarget_validatesRegionAndTokenFlags(t *testing.T) {
 	})
 }
 
-// TestExitStatus_isTwoForUsageErrors: whichever command it is, a wrong number of arguments and an unknown flag are usage errors.
+// Every command must treat a wrong number of arguments and an unknown flag as usage errors.
 func TestExitStatus_isTwoForUsageErrors(t *testing.T) {
 	s := newShell(t)
 	var walk func(cmd *cobra.Command)

@@ -14,17 +14,18 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// destructiveVerbs are the verbs of commands that remove something. Such a command asks for confirmation on a terminal, and requires --yes
-// elsewhere.
+// destructiveVerbs lists the names of subcommands that remove something. These commands ask for confirmation on a
+// terminal, and otherwise require --yes.
 var destructiveVerbs = []string{"delete", "drop-previous-secret", "end", "erase", "finish", "keep", "remove", "rename", "revoke", "take-role", "unfreeze"}
 
-// confirmationOptional are the destructive commands that were released without a confirmation: scripts run them without --yes.
+// confirmationOptional lists the destructive commands that were first released without a confirmation. Scripts can
+// still run them without --yes.
 var confirmationOptional = []string{
 	"app delete", "connection delete", "connection drop-previous-secret", "credentials delete", "domain delete", "link delete",
 	"member remove", "request delete", "schema delete", "scim-client delete", "session end", "token revoke", "user delete", "user erase",
 }
 
-// addConfirmation adds the confirmation to a command and its subcommands, if they are destructive.
+// addConfirmation adds a confirmation prompt and the --yes flag to cmd and its subcommands, if they are destructive.
 func addConfirmation(cmd *cobra.Command) {
 	for _, child := range cmd.Commands() {
 		addConfirmation(child)
@@ -48,7 +49,8 @@ func addConfirmation(cmd *cobra.Command) {
 	}
 }
 
-// confirm asks for confirmation on a terminal. Without a terminal, the command is refused, or runs as in earlier releases.
+// confirm prompts for confirmation on a terminal. Without a terminal it returns a usage error, unless the command is
+// listed in confirmationOptional.
 func confirm(cmd *cobra.Command, args []string) error {
 	_, name, _ := strings.Cut(cmd.CommandPath(), " ")
 	commandLine := append([]string{name}, args...)
@@ -70,12 +72,12 @@ func confirm(cmd *cobra.Command, args []string) error {
 	return promptYesNo(cmd, strings.Join(commandLine, " ")+": "+lowerFirst(cmd.Short)+"?")
 }
 
-// isInteractive reports whether the command runs interactively.
+// isInteractive reports whether the command's standard input and standard error are both terminals.
 func isInteractive(cmd *cobra.Command) bool {
 	return isTerminal(cmd.InOrStdin()) && isTerminal(cmd.ErrOrStderr())
 }
 
-// promptYesNo asks a question on the terminal. The command continues only if the answer is yes.
+// promptYesNo prints a question on the terminal, and returns an error unless the user replies yes.
 func promptYesNo(cmd *cobra.Command, question string) error {
 	cmd.PrintErrf("%s (yes/no) ", sanitize(question))
 	reply, err := readLine(cmd.Context(), cmd.InOrStdin())
@@ -88,11 +90,11 @@ func promptYesNo(cmd *cobra.Command, question string) error {
 	return nil
 }
 
-// readLine reads an answer for as long as the command may run: an interrupt ends the wait, too.
+// readLine reads one line from in. It returns early if ctx is canceled, for example by an interrupt.
 func readLine(ctx context.Context, in io.Reader) (string, error) {
 	lines := make(chan string, 1)
 	go func() {
-		line, _ := bufio.NewReader(in).ReadString('\n') // end of input counts as no answer
+		line, _ := bufio.NewReader(in).ReadString('\n') // EOF counts as an empty reply
 		lines <- line
 	}()
 	select {

@@ -17,7 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// newTerminal opens a terminal: what a person types at one end is what a command reads at the other.
+// newTerminal opens a pseudo-terminal. What the test writes to user, the command reads from command.
 func newTerminal(t *testing.T) (user, command *os.File) {
 	t.Helper()
 	user, err := os.OpenFile("/dev/ptmx", os.O_RDWR|unix.O_NOCTTY, 0)
@@ -40,7 +40,8 @@ func newTerminal(t *testing.T) (user, command *os.File) {
 	return user, command
 }
 
-// runInteractive runs a command at a terminal where somebody types an answer once the question is there, and returns the output and the error.
+// runInteractive runs a command on a terminal, types reply when the prompt appears, and returns the command's output
+// and error.
 func (s *shell) runInteractive(reply string, args ...string) (string, error) {
 	s.t.Helper()
 	user, command := newTerminal(s.t)
@@ -68,7 +69,7 @@ func (s *shell) runInteractive(reply string, args ...string) (string, error) {
 	return out.String(), err
 }
 
-// On a terminal somebody is asked; yes is the only answer with which anything is taken away.
+// On a terminal, a destructive command prompts for confirmation, and proceeds only if the reply is yes.
 func TestConfirm_promptsOnTerminal(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
@@ -89,7 +90,8 @@ func TestConfirm_promptsOnTerminal(t *testing.T) {
 	}
 }
 
-// Elsewhere the commands of the first releases run as they did, and those that wanted --yes still do; a null device is no terminal.
+// Without a terminal, commands that were released without a confirmation still run, and the others require --yes. The
+// null device does not count as a terminal.
 func TestConfirm_requiresYesFlagWithoutTerminal(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
@@ -112,7 +114,7 @@ func TestConfirm_requiresYesFlagWithoutTerminal(t *testing.T) {
 	s.run("org", "delete", "acme", "--yes")
 }
 
-// An interrupt ends the wait for an answer.
+// An interrupt must cancel a prompt that is waiting for input.
 func TestConfirm_stopsOnInterrupt(t *testing.T) {
 	ctx, interrupt := context.WithCancel(t.Context())
 	time.AfterFunc(10*time.Millisecond, interrupt)
@@ -122,7 +124,8 @@ func TestConfirm_stopsOnInterrupt(t *testing.T) {
 	}
 }
 
-// Whatever takes something away asks: a command that is new here wants --yes where there is nobody to ask.
+// Every command that removes something must ask for confirmation. Without a terminal, any newly added destructive
+// command requires --yes.
 func TestConfirm_coversEveryDestructiveCommand(t *testing.T) {
 	var guarded []string
 	var walk func(*cobra.Command)

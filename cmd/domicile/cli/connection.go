@@ -34,7 +34,7 @@ func newConnectionCommand() *cobra.Command {
 		newActionCommand(t, "delete", do.DeleteConnection, "", "Connection %s is deleted."))
 }
 
-// readSecret reads a file, standard input for "-", or nothing for no name.
+// readSecret reads a secret from a file, or from stdin if file is "-". It returns an empty secret if file is empty.
 func readSecret(file string, stdin io.Reader) (seal.Secret, error) {
 	switch file {
 	case "":
@@ -84,7 +84,8 @@ func newConnectionSetCommand(n resource[api.Connection]) *cobra.Command {
 	return cmd
 }
 
-// findConnectionID finds the id of the connection with the issuer and client id of a body; "" where there is none.
+// findConnectionID returns the ID of the connection that has the same issuer and client ID as the request body, or ""
+// if there is none.
 func (t *target) findConnectionID(cmd *cobra.Command, organization []string, body map[string]any) (string, error) {
 	resp, err := callOperation(t, cmd, api.Do.ListConnections, organization, nil)
 	for _, k := range resp.Connections {
@@ -112,12 +113,12 @@ func newConnectionAlgorithmCommand(n resource[api.Connection]) *cobra.Command {
 	return cmd
 }
 
-// scopesRow returns the scopes that are requested from the provider.
+// scopesRow returns a table row with the scopes that are requested from the identity provider.
 func scopesRow(r *api.Registration) []string {
 	return []string{"scopes", strings.Join(append([]string{"openid profile email"}, r.Scopes...), " ")}
 }
 
-// discoveryRows formats the result of the provider's discovery.
+// discoveryRows returns table rows for the identity provider's discovery result.
 func discoveryRows(d *api.Discovery) [][]string {
 	if d == nil {
 		return nil

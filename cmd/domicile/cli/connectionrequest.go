@@ -62,13 +62,15 @@ func newConnectionRequestCreateCommand(n resource[api.ConnectionRequest]) *cobra
 	return cmd
 }
 
-// withoutSecretExpiry returns a registration for an update that keeps the client secret, whose expiry date is already stored.
+// withoutSecretExpiry clears the secret's expiration date in r. It is for updates that keep the client secret, whose
+// expiration date is already stored.
 func withoutSecretExpiry(r api.Registration) api.Registration {
 	r.SecretExpires = nil
 	return r
 }
 
-// toJSONMap returns a body as its members, so that they can be overridden. Nil lists are left out.
+// toJSONMap converts a request body to a map, so that individual fields can be overridden. It omits null values and the
+// client secret.
 func toJSONMap(body any) (map[string]any, error) {
 	data, err := json.Marshal(body)
 	if err != nil {
@@ -106,7 +108,7 @@ func newConnectionRequestEditCommand(n resource[api.ConnectionRequest]) *cobra.C
 	return cmd
 }
 
-// toRequestEdit returns a request in the form that an update sends.
+// toRequestEdit converts a connection request to the body of an update that changes nothing.
 func toRequestEdit(r *api.ConnectionRequest) api.ConnectionRequestEdit {
 	edit := api.ConnectionRequestEdit{Version: r.Version, RequestFields: api.RequestFields{
 		Registration: withoutSecretExpiry(r.Registration), BreakGlass: r.BreakGlass, Phone: r.Phone, DirectorySync: r.DirectorySync,
@@ -138,7 +140,8 @@ func newConnectionRequestStepCommand(
 	}}
 }
 
-// newConnectionRequestReviewCommand creates a review step, in which the operator names the reviewed version.
+// newConnectionRequestReviewCommand returns the command for a review step. The operator must specify which version of
+// the request was reviewed.
 func newConnectionRequestReviewCommand[In any](n resource[api.ConnectionRequest], verb string, o api.Operation[In, api.ConnectionRequest], short string) *cobra.Command {
 	cmd := newShowCommand(n, verb, o, short)
 	cmd.Use += " --version N"
@@ -152,7 +155,8 @@ func newConnectionRequestReviewCommand[In any](n resource[api.ConnectionRequest]
 	return cmd
 }
 
-// requestChangeRows shows what activating a request would change, and the provider's response.
+// requestChangeRows returns table rows for the changes that activating the request would make, and for the identity
+// provider's response.
 func requestChangeRows(r *api.ConnectionRequest) [][]string {
 	rows := [][]string{scopesRow(&r.Registration)}
 	for _, c := range r.Changes {
@@ -164,7 +168,7 @@ func requestChangeRows(r *api.ConnectionRequest) [][]string {
 	return append(rows, discoveryRows(r.Discovery)...)
 }
 
-// formatJSONValue shows a value of JSON.
+// formatJSONValue formats a decoded JSON value for a table cell.
 func formatJSONValue(value any) string {
 	switch value := value.(type) {
 	case nil:
@@ -175,7 +179,7 @@ func formatJSONValue(value any) string {
 			items[i] = formatJSONValue(value[i])
 		}
 		return strings.Join(items, ", ")
-	case float64: // fmt would write a year of seconds as 3.1536e+07
+	case float64: // fmt would print the number of seconds in a year as 3.1536e+07
 		return strconv.FormatFloat(value, 'f', -1, 64)
 	default:
 		return fmt.Sprint(value)

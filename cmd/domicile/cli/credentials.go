@@ -52,7 +52,7 @@ func newCredentialsMailCommand(t *target) *cobra.Command {
 	}
 }
 
-// formatLastUsed returns when one of an address's passkeys was last used.
+// formatLastUsed returns the most recent time at which any passkey in c was used, or "never".
 func formatLastUsed(c *api.Credentials) string {
 	var last *time.Time
 	for _, p := range c.Passkeys {

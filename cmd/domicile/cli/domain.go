@@ -45,7 +45,8 @@ func newDomainVerifyCommand(n resource[api.Domain]) *cobra.Command {
 	return cmd
 }
 
-// domainVerificationError describes the expected and the found records; nil if the domain is verified.
+// domainVerificationError returns an error that describes the expected and actual DNS records, or nil if the domain is
+// verified.
 func domainVerificationError(d *api.Domain) error {
 	if d.Look == nil || d.Record == nil || d.Look.Outcome == "found" {
 		return nil
@@ -64,7 +65,7 @@ func domainVerificationError(d *api.Domain) error {
 		d.Name, d.Look.Outcome, d.Record.Type, d.Record.Name, d.Record.Value, strings.Join(found, "; "))
 }
 
-// resolverResults lists the answer of each resolver.
+// resolverResults describes what each DNS resolver returned.
 func resolverResults(lookup *api.DomainLook) []string {
 	var all []string
 	for _, resolver := range lookup.Resolvers {

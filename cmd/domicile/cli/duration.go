@@ -8,10 +8,10 @@ import (
 	"domicile/text"
 )
 
-// durationValue is the value of a flag that takes a span of time, such as 365d or 1w12h.
+// durationValue is a flag value for a duration, such as 365d or 1w12h.
 type durationValue time.Duration
 
-// durationVar adds a flag that takes a duration; without it the duration is 0.
+// durationVar defines a duration flag that stores its value in p. The default is 0.
 func durationVar(flags *pflag.FlagSet, p *time.Duration, name, usage string) {
 	flags.Var((*durationValue)(p), name, usage)
 }
@@ -36,7 +36,8 @@ func (d *durationValue) String() string {
 // Type implements pflag.Value.
 func (d *durationValue) Type() string { return "duration" }
 
-// expiryValue is the value of a flag for a future time: a duration from now, or the last day.
+// expiryValue is a flag value for a time in the future. It accepts a duration from now, a timestamp, or a date, which
+// means the end of that day.
 type expiryValue struct {
 	time.Time
 	raw string

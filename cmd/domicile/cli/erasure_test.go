@@ -20,7 +20,7 @@ import (
 	"domicile/internal/api"
 )
 
-// moveAcme moves the organization acme to a cluster of the region eu.
+// moveAcme moves the organization acme to the given cluster, which must be in the region eu.
 func (s *shell) moveAcme(to *shell) {
 	s.t.Helper()
 	target := []string{"org", "move", "acme", "--to-url", to.url, "--to-token-file", to.tokenFile}

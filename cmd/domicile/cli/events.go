@@ -54,7 +54,7 @@ func newEventsTailCommand(t *target) *cobra.Command {
 				err := c.call(cmd.Context(), http.MethodGet, path+"?"+query.Encode(), nil, &page)
 				if apiErr, isAPIError := errors.AsType[*apiError](err); err != nil && (once || isAPIError && apiErr.Status < http.StatusInternalServerError) {
 					return err
-				} else if err != nil { // the region comes back
+				} else if err != nil { // retry until the region is available again
 					if cmd.Context().Err() == nil {
 						_, _ = fmt.Fprintln(cmd.ErrOrStderr(), err)
 					}
@@ -90,10 +90,10 @@ func newEventsTailCommand(t *target) *cobra.Command {
 	return cmd
 }
 
-// nameCache looks up the display names for the ids in events.
+// nameCache looks up and caches the display names for the IDs in events.
 type nameCache struct {
 	*client
-	byPath map[string]string // by path
+	byPath map[string]string // names by API path
 }
 
 func eventOrganizationPath(e *api.Event) string {
@@ -104,7 +104,7 @@ func eventUserPath(e *api.Event) string {
 	return eventOrganizationPath(e) + "/users/" + url.PathEscape(e.User.ID)
 }
 
-// addUsers caches names from events that have them, because the user may be deleted soon after.
+// addUsers caches the user names that appear in events, because a user may be deleted before the name can be looked up.
 func (n nameCache) addUsers(events []api.Event) {
 	for i := range events {
 		if e := &events[i]; e.User != nil && e.User.UserName != "" {
@@ -113,7 +113,7 @@ func (n nameCache) addUsers(events []api.Event) {
 	}
 }
 
-// lookup returns a field of the resource at a path, or other if it cannot be read.
+// lookup returns a field of the resource at path, or fallback if the resource cannot be read.
 func (n nameCache) lookup(ctx context.Context, path, field, fallback string) string {
 	if n.byPath[path] == "" {
 		var found map[string]any
@@ -124,7 +124,7 @@ func (n nameCache) lookup(ctx context.Context, path, field, fallback string) str
 	return n.byPath[path]
 }
 
-// formatEvent formats an event for people.
+// formatEvent formats an event as one human-readable line.
 func (n nameCache) formatEvent(ctx context.Context, e *api.Event, withOrganization bool) string {
 	var details []string
 	add := func(detail string) {
@@ -181,7 +181,7 @@ func newWebhookCommand() *cobra.Command {
 	return cmd
 }
 
-// formatDeliveryResult describes a receiver's response.
+// formatDeliveryResult describes the webhook receiver's response to a delivery.
 func formatDeliveryResult(delivery *api.Delivery) string {
 	if delivery.Status == 0 {
 		return cmp.Or(delivery.Problem, "no answer")

@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// Events name people and organizations as people do, also those who are gone since and were named before.
+// Events show users and organizations by name instead of by ID. This includes deleted users whose name appeared in an
+// earlier event.
 func TestEvents_tail(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme", "--domain", "acme.example")
@@ -33,7 +34,7 @@ func TestEvents_tail(t *testing.T) {
 	}
 }
 
-// A test of a webhook succeeds where its receiver took the event, and nowhere else.
+// The command "webhook test" succeeds only if the receiver accepts the event.
 func TestWebhookTest_failsUnlessReceiverAccepts(t *testing.T) {
 	for result, wantErr := range map[string]string{
 		`"status": 200`: "", `"status": 204`: "",

@@ -31,7 +31,7 @@ func accessResource(t *target) resource[api.UserAccess] {
 	return resource[api.UserAccess]{target: t, table: accessTable}
 }
 
-// accessTable shows access with its reasons.
+// accessTable returns a table of a user's roles and teams, with the reasons for each.
 func accessTable(access *api.UserAccess) table {
 	s := table{headers: []string{"WHERE", "ROLE", "WHY"}, emptyText: "No access: the person is deactivated."}
 	addRows := func(scope, role string, causes []api.Reason) {
@@ -62,7 +62,7 @@ func describeFilteredGroup(group *api.GroupWithoutTeam) string {
 	return fmt.Sprintf("group %q%s makes none: the filter %s leaves it out", group.DisplayName, formerName, group.Filter)
 }
 
-// formatReasons says in words why somebody has a role.
+// formatReasons returns a description of each reason why a user has a role.
 func formatReasons(reasons []api.Reason) []string {
 	lines := make([]string, len(reasons))
 	for i, r := range reasons {

@@ -20,7 +20,7 @@ import (
 	"domicile/internal/api"
 )
 
-// skippedInExport says why an operation that shows something of an organization has no file in an export.
+// skippedInExport maps the IDs of the read operations that have no file in an organization export to the reason why.
 var skippedInExport = map[string]string{
 	api.Do.ExportAudit.ID:        "audit.json has its entries",
 	api.Do.GetUser.ID:            "users.json has all of it",
@@ -52,13 +52,14 @@ const (
 	csvOfLog      = "has the rows of the log for a spreadsheet"
 )
 
-// detailOperations are the operations that return the details that a list omits, by the id of the list.
+// detailOperations maps the ID of a list operation to the operation that returns the details that the list omits.
 var detailOperations = map[string]api.Spec{
 	api.Do.ListUsers.ID: api.Do.GetUserAccess.Spec, api.Do.ListTeams.ID: api.Do.ListTeamMembers.Spec,
 	api.Do.ListLosses.ID: api.Do.GetLoss.Spec, api.Do.ListSyncLog.ID: api.Do.GetSyncRow.Spec,
 }
 
-// exportFileName returns the export's file name for an operation, derived from its API path; "" if it has no file.
+// exportFileName returns the name of the export file for an operation, which is derived from its API path. It returns
+// "" if the operation is not exported.
 func exportFileName(o api.Spec) string {
 	subpath, inOrganization := strings.CutPrefix(o.Path, api.OrganizationsPath+"/:id")
 	if !inOrganization || o.Method != http.MethodGet || strings.Contains(subpath, ":") || skippedInExport[o.ID] != "" {
@@ -99,19 +100,19 @@ func newOrgExportCommand(t *target) *cobra.Command {
 	return cmd
 }
 
-// exporter writes an organization to files.
+// exporter writes an organization's data to files.
 type exporter struct {
 	*client
-	path         string // of the organization
+	path         string // API path of the organization
 	dir          *outputDir
 	index        exportIndex
 	progress     io.Writer
-	lastProgress time.Time // when the last note was written
+	lastProgress time.Time // when progress was last printed
 
 	memberships
 }
 
-// exportIndex says what an export has.
+// exportIndex describes the contents of an export. It is written to index.json.
 type exportIndex struct {
 	exportOrigin
 	Organization string         `json:"organization"`
@@ -121,10 +122,10 @@ type exportIndex struct {
 type exportedFile struct {
 	Name     string `json:"file"`
 	Contents string `json:"contents"`
-	Rows     *int   `json:"rows,omitempty"` // nil: it has no list
+	Rows     *int   `json:"rows,omitempty"` // nil if the file is not a list
 }
 
-// summary returns one line with the location of the export and the counts.
+// summary returns one line with the export's directory and the number of rows in each list that is not empty.
 func (i *exportIndex) summary(dir string) string {
 	var counts []string
 	for _, file := range i.Files {
@@ -135,14 +136,14 @@ func (i *exportIndex) summary(dir string) string {
 	return fmt.Sprintf("%s is in %s: %s", i.Organization, dir, strings.Join(counts, ", "))
 }
 
-// exportOrigin is the region that data comes from, and the time.
+// exportOrigin records the region and time of an export.
 type exportOrigin struct {
 	Region string    `json:"region"`
 	URL    string    `json:"region_url"`
 	Time   time.Time `json:"exported_at"`
 }
 
-// fetchOrigin asks the region for its name and address.
+// fetchOrigin returns the region's name and URL, taken from its OpenAPI document, and the current time.
 func (c *client) fetchOrigin(ctx context.Context) (exportOrigin, error) {
 	var document struct {
 		Servers []struct{ URL, Description string }
@@ -167,7 +168,7 @@ func (e *exporter) run(ctx context.Context) (err error) {
 		if file.Name == "" {
 			continue
 		}
-		_, file.Contents, _ = strings.Cut(strings.Replace(o.Summary, "an organization", "the organization", 1), " ") // without the verb
+		_, file.Contents, _ = strings.Cut(strings.Replace(o.Summary, "an organization", "the organization", 1), " ") // drop the leading verb
 		if path := operationPath(e.path, o, ""); strings.HasPrefix(o.ID, "list") {
 			err = e.writeList(ctx, file, o, listPages[orderedObject](ctx, e.client, path, listFieldName(o.Out), nil))
 		} else {
@@ -187,13 +188,14 @@ func (e *exporter) run(ctx context.Context) (err error) {
 	return e.writeJSON("index.json", e.index)
 }
 
-// operationPath returns an operation's path for an organization and a resource in it.
+// operationPath returns the URL path of an operation, given the API path of an organization and the ID of a resource in
+// it.
 func operationPath(organization string, o api.Spec, id string) string {
 	_, path, _ := strings.Cut(o.Endpoint(strings.TrimPrefix(organization, api.OrganizationsPath+"/"), url.PathEscape(id)), " ")
 	return path
 }
 
-// writeResource writes a response that is not a list.
+// writeResource fetches a single resource and writes it to a file.
 func (e *exporter) writeResource(ctx context.Context, file exportedFile, path string) error {
 	var resp json.RawMessage
 	if err := e.call(ctx, http.MethodGet, path, nil, &resp); err != nil {
@@ -211,7 +213,7 @@ func (e *exporter) writeJSON(name string, value any) error {
 	return printJSON(w, value)
 }
 
-// writeList writes the rows of a list as they arrive, each with the details that the list omits.
+// writeList streams the rows of a list to a file, adding to each row the details that the list omits.
 func (e *exporter) writeList(ctx context.Context, file exportedFile, o api.Spec, all iter.Seq2[[]orderedObject, error]) error {
 	out, err := e.dir.create(file.Name)
 	if err != nil {
@@ -246,7 +248,7 @@ func (e *exporter) writeList(ctx context.Context, file exportedFile, o api.Spec,
 	return w.Flush()
 }
 
-// addDetails adds the details that the list omits to a row.
+// addDetails returns row with the details that the list omits.
 func (e *exporter) addDetails(ctx context.Context, list api.Spec, row orderedObject) (orderedObject, error) {
 	id := row.getString("id")
 	_, needsDetails := detailOperations[list.ID]
@@ -271,7 +273,8 @@ func (e *exporter) addDetails(ctx context.Context, list api.Spec, row orderedObj
 	return row.merge(details)
 }
 
-// fetchDetails returns the details of a row, or nothing if it was deleted meanwhile. They end with a list that may have more pages.
+// fetchDetails returns the details of a row, or an empty object if the resource has been deleted since it was listed.
+// The details end with a list, which may have further pages.
 func (e *exporter) fetchDetails(ctx context.Context, list api.Spec, id, page string) (rest orderedObject, err error) {
 	if list.ID == api.Do.ListGroups.ID {
 		return rest.merge(e.membersPage(id, page))
@@ -281,7 +284,7 @@ func (e *exporter) fetchDetails(ctx context.Context, list api.Spec, id, page str
 	return rest, ignoreNotFound(err)
 }
 
-// writeRow writes a row, with all pages of the list at its end.
+// writeRow writes one row. If the row ends with a paginated list, writeRow fetches and appends the remaining pages.
 func (e *exporter) writeRow(ctx context.Context, w *bufio.Writer, list api.Spec, row orderedObject) error {
 	const token, end = "next_page_token", "\n    ]\n  }"
 	next := row.getString(token)
@@ -315,7 +318,8 @@ func (e *exporter) writeRow(ctx context.Context, w *bufio.Writer, list api.Spec,
 	return err
 }
 
-// getSCIM runs a SCIM read as a dry run, which returns the response that the identity provider would get, and needs no SCIM token.
+// getSCIM sends a SCIM GET request through the dry run endpoint. That endpoint returns the response that the identity
+// provider would get, and does not need a SCIM token.
 func (c *client) getSCIM(ctx context.Context, organization, path string, out any) error {
 	var resp api.ScimRehearsal
 	req := api.ScimTrial{Method: http.MethodGet, Path: path}
@@ -324,17 +328,17 @@ func (c *client) getSCIM(ctx context.Context, organization, path string, out any
 	}
 	if resp.Status != http.StatusOK {
 		apiErr := &apiError{Title: http.StatusText(resp.Status)}
-		_ = json.Unmarshal(resp.Body, apiErr) // its detail; the status is a text there
+		_ = json.Unmarshal(resp.Body, apiErr) // only the detail is needed; SCIM encodes the status as a string
 		apiErr.Status = resp.Status
 		return apiErr
 	}
 	return json.Unmarshal(resp.Body, out)
 }
 
-// scimPages yields an organization's users or groups page by page, in SCIM format.
+// scimPages returns an iterator over the pages of an organization's users or groups in SCIM format.
 func scimPages(ctx context.Context, c *client, organization, kind string) iter.Seq2[[]orderedObject, error] {
 	return func(yield func([]orderedObject, error) bool) {
-		query := url.Values{"count": {"200"}, "cursor": {""}, "excludedAttributes": {"groups,members"}} // other files have them
+		query := url.Values{"count": {"200"}, "cursor": {""}, "excludedAttributes": {"groups,members"}} // memberships are in other files
 		for more := true; more; more = query.Get("cursor") != "" {
 			var page struct {
 				Resources  []orderedObject

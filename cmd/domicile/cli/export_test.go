@@ -22,7 +22,8 @@ import (
 	"domicile/internal/api"
 )
 
-// newShellWithCustomer is a shell with an organization that has something of everything, and more people than a page has. It returns its secrets, too.
+// newShellWithCustomer returns a shell with an organization that has resources of every kind and more users than fit on
+// one page. It also returns the organization's secrets.
 func newShellWithCustomer(t *testing.T, changes ...func(*services.Parts)) (s *shell, secrets []string) {
 	s = newShell(t, changes...)
 	s.run("org", "create", "acme", "--name", `Müller/"Söhne" <GmbH> & Co`, "--domain", "acme.example", "--root-email", "root@acme.example")
@@ -59,7 +60,7 @@ func newShellWithCustomer(t *testing.T, changes ...func(*services.Parts)) (s *sh
 	return s, []string{string(token.Token), string(key.Secret), string(hook.Secret), "hush hush"}
 }
 
-// runAt is a command line for another address of the region.
+// runAt runs a command against the given address instead of the region's own.
 func (s *shell) runAt(ctx context.Context, address string, args ...string) error {
 	root := New("test")
 	root.SetOut(s.t.Output())
@@ -67,7 +68,8 @@ func (s *shell) runAt(ctx context.Context, address string, args ...string) error
 	return Execute(ctx, root, append(args, "--url", address, "--token-file", s.tokenFile))
 }
 
-// startProxy serves the region at another address. Requests that meet answers do not reach the region.
+// startProxy starts a reverse proxy in front of the region and returns its URL. If intercept returns true, it has
+// handled the request, and the request is not forwarded.
 func (s *shell) startProxy(intercept func(http.ResponseWriter, *http.Request) (handled bool)) string {
 	region, err := url.Parse(s.url)
 	if err != nil {
@@ -83,7 +85,7 @@ func (s *shell) startProxy(intercept func(http.ResponseWriter, *http.Request) (h
 	return server.URL
 }
 
-// readJSON reads a file of an export.
+// readJSON decodes the JSON file at path.
 func readJSON[T any](t *testing.T, path string) (v T) {
 	t.Helper()
 	text, err := os.ReadFile(path)
@@ -111,7 +113,7 @@ func TestOrgExport(t *testing.T) {
 	if len(users) != 206 {
 		t.Errorf("%d users", len(users))
 	}
-	for _, user := range users { // as each is shown alone
+	for _, user := range users { // compare with the output of "user get" and "explain"
 		if !slices.Contains([]string{"p0@acme.example", "p1@acme.example", "ivy@acme.example"}, user.UserName) {
 			continue
 		}
@@ -185,7 +187,8 @@ func TestOrgExport(t *testing.T) {
 	}
 }
 
-// An owner can do it without the operator: with a key of the organization that may read everything, and by the organization's id.
+// An owner can export without the operator, using the organization's ID and one of its API keys that has all read
+// permissions.
 func TestOrgExport_byOwner(t *testing.T) {
 	s := newShell(t)
 	var org api.Organization
@@ -196,7 +199,8 @@ func TestOrgExport_byOwner(t *testing.T) {
 	s.run("org", "export", org.ID, "--out", filepath.Join(t.TempDir(), "acme"))
 }
 
-// Whatever shows something of an organization is in an export, or there is a reason. Nothing of it can hold a secret.
+// Every operation that reads data of an organization must be part of the export, or have a documented reason why it is
+// not. No exported response type may contain a secret.
 func TestOrgExport_coversEveryReadOperation(t *testing.T) {
 	embedded, rows := make(map[string]bool), make(map[reflect.Type]bool)
 	for _, op := range detailOperations {
@@ -244,7 +248,7 @@ func containsSecretType(t reflect.Type) bool {
 	return t == reflect.TypeFor[api.Secret]()
 }
 
-// An existing file is refused before the region is asked, and stays as it is.
+// An existing output file is rejected before any request is sent, and is left unchanged.
 func TestExport_rejectsExistingOutput(t *testing.T) {
 	s := newShell(t)
 	file := writeFile(t, "file.json", "mine")
@@ -268,7 +272,8 @@ func TestExport_rejectsExistingOutput(t *testing.T) {
 	}
 }
 
-// An export waits for a region that is busy. One that breaks off leaves nothing, and nothing but an empty directory that was there before.
+// An export retries while the region is busy. An interrupted export removes everything that it created, but keeps an
+// empty directory that existed before.
 func TestOrgExport_interrupted(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")

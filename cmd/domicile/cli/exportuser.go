@@ -56,12 +56,12 @@ func newUserExportCommand(t *target) *cobra.Command {
 	return cmd
 }
 
-// personalData is all the data that a region holds about a person. For a deleted person, some of it is gone.
+// personalData is all data that a region stores about a person. Some fields are empty if the user has been deleted.
 type personalData struct {
 	exportOrigin
 	User        api.UserWithGroups  `json:"user"`
-	SCIM        json.RawMessage     `json:"scim,omitempty"`      // the user with all attributes; none: not from an identity provider
-	Attributes  []api.UserAttribute `json:"attributes,omitzero"` // as applications can get them
+	SCIM        json.RawMessage     `json:"scim,omitempty"`      // the user with all attributes; empty if no identity provider provisioned the user
+	Attributes  []api.UserAttribute `json:"attributes,omitzero"` // in the form that applications receive
 	Access      *api.UserAccess     `json:"access,omitempty"`
 	Links       []api.Link          `json:"links,omitzero"`
 	Credentials []api.Credentials   `json:"credentials"`
@@ -111,7 +111,7 @@ func (c *client) fetchPersonalData(ctx context.Context, organization, id string)
 		},
 		func() (err error) {
 			data.SignIns, err = fetchUserLogRows(ctx, c, pathFor(do.ListSignIns.Spec), "sign_ins", user, func(r *api.SignInRow) (string, time.Time, bool) {
-				if r.User == "" || r.Way == "break_glass" { // those act for the root user
+				if r.User == "" || r.Way == "break_glass" { // break-glass accounts act on behalf of the root user
 					return r.ID, r.At, hasEmail(r.Email)
 				}
 				return r.ID, r.At, r.User == id
@@ -132,7 +132,7 @@ func (c *client) fetchPersonalData(ctx context.Context, organization, id string)
 			if err != nil {
 				return err
 			}
-			return runConcurrently(ctx, len(data.SyncLog), func(ctx context.Context, i int) error { // with its document
+			return runConcurrently(ctx, len(data.SyncLog), func(ctx context.Context, i int) error { // fetch each entry again to include its document
 				row := &data.SyncLog[i]
 				return ignoreNotFound(c.call(ctx, http.MethodGet, operationPath(organization, do.GetSyncRow.Spec, row.ID), nil, row))
 			})
@@ -146,8 +146,9 @@ func (c *client) fetchPersonalData(ctx context.Context, organization, id string)
 	return data, nil
 }
 
-// fetchUserLogRows gets the log rows about a person, newest first: by id, and by name and address for rows without an id. The region's search also
-// matches similar names; those rows are left out.
+// fetchUserLogRows returns the log rows about a user, newest first. It searches by user ID, and also by user name and
+// email address to find rows that have no user ID. The search also matches similar names, so rows that inspect does not
+// attribute to the user are dropped.
 func fetchUserLogRows[T any](
 	ctx context.Context, c *client, path, field string, user *api.UserWithGroups, inspect func(*T) (id string, at time.Time, matches bool),
 ) ([]T, error) {
@@ -176,7 +177,7 @@ func fetchUserLogRows[T any](
 	return all, nil
 }
 
-// fetchUserLosses gets what somebody lost.
+// fetchUserLosses returns the losses that affected the user with the given ID.
 func (c *client) fetchUserLosses(ctx context.Context, organization, id string) ([]personalLoss, error) {
 	all, err := listAll[api.Loss](ctx, c, operationPath(organization, api.Do.ListLosses.Spec, ""), "losses", nil, 0)
 	if err != nil {

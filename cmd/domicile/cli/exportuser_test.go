@@ -21,7 +21,7 @@ func TestUserExport(t *testing.T) {
 	s.run("org", "create", "acme", "--domain", "acme.example")
 	scim := s.scimRequester("acme")
 	ids := make(map[string]string)
-	for _, name := range []string{"ann", "joann"} { // whose address has the other's in it
+	for _, name := range []string{"ann", "joann"} { // one email address contains the other
 		ids[name] = scim(http.MethodPost, "/Users", `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"`+name+`@acme.example","displayName":"Ann \"Zoë\" O'Neil/Lee",`+
 			`"title":"Köchin","phoneNumbers":[{"value":"+15550100199"}],"emails":[{"value":"`+name+`@acme.example"}]}`)["id"].(string)
 		scim(http.MethodPost, "/Groups", `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:Group"],"displayName":"Friends of `+name+`","members":[{"value":"`+ids[name]+`"}]}`)
@@ -62,7 +62,7 @@ func TestUserExport(t *testing.T) {
 	if info, err := os.Stat(file); err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("the file has the mode %s", info.Mode())
 	}
-	for _, o := range api.Specs() { // that are about a user, or may be asked so
+	for _, o := range api.Specs() { // every operation that reads or filters by a user must have been called
 		query := false
 		for _, field := range api.FieldsOf(o.In, nil) {
 			query = query || field.Path == "user"
@@ -70,7 +70,7 @@ func TestUserExport(t *testing.T) {
 		if o.Method != http.MethodGet || !strings.HasPrefix(o.Path, api.OrganizationsPath+"/") || !query && !strings.Contains(o.Path, "/:user") || o.MediaType != "" {
 			continue
 		}
-		if o.ID == api.Do.ExplainUserAccess.ID { // a part of her access
+		if o.ID == api.Do.ExplainUserAccess.ID { // covered by the user's access in the export
 			continue
 		}
 		if params, ok := queries[operationPath(api.OrganizationsPath+"/"+org.ID, o, ids["ann"])]; !ok || query && params.Get("user") != ids["ann"] {

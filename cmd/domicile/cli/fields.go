@@ -15,19 +15,20 @@ import (
 	"domicile/internal/api"
 )
 
-// fieldLabel returns the label of a field.
+// fieldLabel returns the label tag of a field, or else a label derived from the field's JSON name.
 func fieldLabel(f *api.Field) string {
 	name := f.Path[strings.LastIndex(f.Path, ".")+1:]
 	return cmp.Or(f.Tag.Get("label"), strings.ReplaceAll(strings.TrimSuffix(name, "_at"), "_", " "))
 }
 
-// expandAll expands every object into its fields.
+// expandAll is a predicate for api.FieldsOf that expands every nested object into its fields.
 func expandAll(reflect.StructField) bool { return true }
 
-// expandUnlabeled expands an object that has no label. An object with a label is shown as one value.
+// expandUnlabeled is a predicate for api.FieldsOf that expands only nested objects without a label. An object with a
+// label is displayed as a single value.
 func expandUnlabeled(f reflect.StructField) bool { return f.Tag.Get("label") == "" }
 
-// fieldFlags are the flags for the fields of an API type, as its tags define them.
+// fieldFlags holds the flags that the struct tags of an API type define.
 type fieldFlags []fieldFlag
 
 type fieldFlag struct {
@@ -36,7 +37,7 @@ type fieldFlag struct {
 	read func(*cobra.Command) (any, error)
 }
 
-// addFieldFlags adds a flag to a command for each field of the request that declares one.
+// addFieldFlags adds a flag to cmd for each field of the request type that has a flag tag.
 func addFieldFlags(cmd *cobra.Command, requestType reflect.Type) fieldFlags {
 	if change, ok := reflect.Zero(requestType).Interface().(patch); ok {
 		requestType = reflect.TypeOf(change.ZeroValue())
@@ -50,7 +51,7 @@ func addFieldFlags(cmd *cobra.Command, requestType reflect.Type) fieldFlags {
 	return all
 }
 
-// repeatableUsage is added to the usage text of a list flag.
+// repeatableUsage is appended to the usage text of a list flag.
 const repeatableUsage = "; may be repeated, and replaces those that are there"
 
 // addFlag adds a flag for a field, and returns a getter for its value.
@@ -77,7 +78,7 @@ func addFlag(cmd *cobra.Command, field *api.Field, name, usage string) func(*cob
 		}
 	case reflect.TypeFor[int](), reflect.TypeFor[uint64]():
 		return getter(flags.Int(name, 0, usage))
-	case reflect.TypeFor[int64](): // of seconds
+	case reflect.TypeFor[int64](): // a duration in seconds
 		d := new(time.Duration)
 		durationVar(flags, d, name, usage)
 		return func(*cobra.Command) (any, error) { return int64(*d / time.Second), nil }
@@ -122,7 +123,7 @@ func addFlag(cmd *cobra.Command, field *api.Field, name, usage string) func(*cob
 // patch is an api.Patch of any type.
 type patch interface{ ZeroValue() any }
 
-// request returns the given flags in the form that the operation takes: a query, a body, or nothing.
+// request returns the flag values in the form that the operation expects: a query, a request body, or nil.
 func (c fieldFlags) request(cmd *cobra.Command, o api.Spec) (any, error) {
 	switch _, isPatch := reflect.Zero(o.In).Interface().(patch); {
 	case o.In == reflect.TypeFor[api.None]():
@@ -142,13 +143,13 @@ func (c fieldFlags) request(cmd *cobra.Command, o api.Spec) (any, error) {
 	return c.body(cmd)
 }
 
-// body returns the given flags as the members of a request. Flags that were not set are left out.
+// body returns a request body with the values of the flags that were set.
 func (c fieldFlags) body(cmd *cobra.Command) (map[string]any, error) {
 	body := make(map[string]any)
 	return body, c.applyTo(cmd, body)
 }
 
-// applyTo overrides the members of a request with the given flags.
+// applyTo overwrites fields of a request body with the values of the flags that were set.
 func (c fieldFlags) applyTo(cmd *cobra.Command, body map[string]any) error {
 	for _, f := range c {
 		if !cmd.Flags().Changed(f.flag) {
@@ -172,7 +173,7 @@ func (c fieldFlags) applyTo(cmd *cobra.Command, body map[string]any) error {
 	return nil
 }
 
-// query returns the given flags as query parameters.
+// query returns the values of the flags that were set as query parameters.
 func (c fieldFlags) query(cmd *cobra.Command) (url.Values, error) {
 	query := make(url.Values)
 	values, err := c.body(cmd)
@@ -184,7 +185,7 @@ func (c fieldFlags) query(cmd *cobra.Command) (url.Values, error) {
 	return query, err
 }
 
-// checkRequired refuses a command line that lacks the flag of a required member.
+// checkRequired returns a usage error if the flag for a required field is missing or empty.
 func (c fieldFlags) checkRequired(cmd *cobra.Command) error {
 	var names []string
 	missing := false

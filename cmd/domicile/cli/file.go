@@ -13,8 +13,8 @@ import (
 	"domicile/internal/newfile"
 )
 
-// writeOutput calls write with the file that a flag names, "-" for standard output. It returns the writer for the command's messages:
-// standard error, if the file goes to standard output.
+// writeOutput calls write with the file at path, or with standard output if path is "-". It returns the writer that the
+// command should use for its messages, which is standard error if the data goes to standard output.
 func writeOutput(cmd *cobra.Command, path string, write func(io.Writer) error) (messages io.Writer, err error) {
 	if path == "-" || isSameFile(path, cmd.OutOrStdout()) {
 		return cmd.ErrOrStderr(), write(cmd.OutOrStdout())
@@ -22,7 +22,7 @@ func writeOutput(cmd *cobra.Command, path string, write func(io.Writer) error) (
 	return cmd.OutOrStdout(), WriteFile(cmd.Context(), path, write)
 }
 
-// isSameFile reports whether a path is another name of a stream, as /dev/stdout is.
+// isSameFile reports whether path refers to the same file as an open stream, as /dev/stdout does for standard output.
 func isSameFile(path string, stream any) bool {
 	file, ok := stream.(*os.File)
 	if !ok {
@@ -36,9 +36,10 @@ func isSameFile(path string, stream any) bool {
 	return err == nil && os.SameFile(pathInfo, streamInfo)
 }
 
-// WriteFile calls write to fill a file that only its owner can read. It writes a temporary file and renames it, so the path always has
-// a complete file, and an older one stays if write fails. A pipe, a device or another special file is written to, never replaced. A
-// symbolic link stays, and points to the new file.
+// WriteFile calls write to produce a file that only its owner can read. It writes to a temporary file and renames it,
+// so path never holds a partial file, and an existing file is preserved if write fails. Pipes, devices and other
+// special files are written to directly, never replaced. If path is a symbolic link, its target is replaced and the
+// link is kept.
 func WriteFile(ctx context.Context, path string, write func(io.Writer) error) error {
 	info, err := os.Stat(path)
 	switch {
@@ -69,7 +70,7 @@ func WriteFile(ctx context.Context, path string, write func(io.Writer) error) er
 	return nil
 }
 
-// WriteBytes is WriteFile for data in memory.
+// WriteBytes is like WriteFile, but writes content that is already in memory.
 func WriteBytes(ctx context.Context, path string, content []byte) error {
 	return WriteFile(ctx, path, func(w io.Writer) error {
 		_, err := w.Write(content)
@@ -77,7 +78,8 @@ func WriteBytes(ctx context.Context, path string, content []byte) error {
 	})
 }
 
-// writeSpecialFile writes to an existing special file. Opening a pipe blocks until it has a reader; an interrupt ends that wait.
+// writeSpecialFile writes to an existing special file. Opening a pipe blocks until the pipe has a reader, so the wait
+// can be canceled through ctx.
 func writeSpecialFile(ctx context.Context, path string, write func(io.Writer) error) error {
 	type openResult struct {
 		file *os.File
@@ -99,7 +101,7 @@ func writeSpecialFile(ctx context.Context, path string, write func(io.Writer) er
 	}
 }
 
-// outputDir is a new directory whose files appear together, once all of them are complete.
+// outputDir is a new directory whose files get their final names only after all of them have been written.
 type outputDir struct {
 	path  string
 	files []outputFile
@@ -110,7 +112,8 @@ type outputFile struct {
 	path string
 }
 
-// writeOutputDir calls write to fill a new or empty directory. If that fails, the directory is left empty.
+// writeOutputDir calls write to fill a new or empty directory. On failure it removes all files that were written, and
+// also the directory if it was newly created.
 func writeOutputDir(path string, write func(*outputDir) error) (err error) {
 	mkdirErr := os.Mkdir(path, 0o700)
 	if mkdirErr != nil && !errors.Is(mkdirErr, os.ErrExist) {
@@ -126,7 +129,7 @@ func writeOutputDir(path string, write func(*outputDir) error) (err error) {
 		}
 		for _, file := range f.files {
 			file.Abort()
-			_ = os.Remove(file.path) // had its name already
+			_ = os.Remove(file.path) // in case it was already renamed to its final name
 		}
 		if mkdirErr == nil {
 			_ = os.Remove(path)
@@ -143,7 +146,7 @@ func writeOutputDir(path string, write func(*outputDir) error) (err error) {
 	return nil
 }
 
-// create begins a file.
+// create starts a new file in the directory and returns a writer for it.
 func (f *outputDir) create(name string) (io.Writer, error) {
 	path := filepath.Join(f.path, name)
 	file, err := newfile.Create(path)
@@ -153,7 +156,7 @@ func (f *outputDir) create(name string) (io.Writer, error) {
 	return file, err
 }
 
-// openFileOrStdin opens a file of any size, or returns standard input for "-".
+// openFileOrStdin opens the file at path, or returns stdin if path is "-". There is no size limit.
 func openFileOrStdin(path string, stdin io.Reader) (io.ReadCloser, error) {
 	if path == "-" {
 		return io.NopCloser(stdin), nil

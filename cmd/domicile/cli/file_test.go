@@ -14,7 +14,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// runSplitOutput runs a command line of the region and returns what it writes to standard output, a file of its own, and what to standard error.
+// runSplitOutput runs a command against the region and returns its standard output and standard error separately.
+// Standard output is a real file, whose name replaces "STDOUT" in args.
 func (s *shell) runSplitOutput(args ...string) (stdout, stderr string) {
 	s.t.Helper()
 	file, err := os.Create(filepath.Join(s.t.TempDir(), "out"))
@@ -39,7 +40,7 @@ func (s *shell) runSplitOutput(args ...string) (stdout, stderr string) {
 	return string(text), errBuf.String()
 }
 
-// TestBackupCreate_writesOnlyBackupToStdout: "-", or a name of standard output such as /dev/stdout, gets the backup alone.
+// If --out is "-" or a path to standard output such as /dev/stdout, standard output receives only the backup.
 func TestBackupCreate_writesOnlyBackupToStdout(t *testing.T) {
 	s := newShell(t)
 	t.Chdir(t.TempDir())
@@ -54,7 +55,7 @@ func TestBackupCreate_writesOnlyBackupToStdout(t *testing.T) {
 	}
 }
 
-// TestWriteFile_keepsPipesAndSymlinks: a pipe is written to, never replaced; a link stays, too.
+// WriteFile writes to a pipe and through a symbolic link without replacing either.
 func TestWriteFile_keepsPipesAndSymlinks(t *testing.T) {
 	dir := t.TempDir()
 	pipe, link, file := filepath.Join(dir, "pipe"), filepath.Join(dir, "latest"), filepath.Join(dir, "file")
@@ -108,10 +109,10 @@ func TestWriteFile_keepsPipesAndSymlinks(t *testing.T) {
 	if err := WriteFile(shortCtx, pipe, write); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("a pipe that nobody reads: %v", err)
 	}
-	_, _ = os.OpenFile(pipe, os.O_RDONLY|unix.O_NONBLOCK, 0) // lets the waiting one go
+	_, _ = os.OpenFile(pipe, os.O_RDONLY|unix.O_NONBLOCK, 0) // unblocks the goroutine that is waiting to open the pipe
 }
 
-// TestOutput_escapesControlCharacters: untrusted text cannot control the terminal.
+// Untrusted text must not be able to control the terminal.
 func TestOutput_escapesControlCharacters(t *testing.T) {
 	for text, want := range map[string]string{
 		"\x1b[8mhidden": `\x1b[8mhidden`, "Ann\rRoot": `Ann\rRoot`, "a\tb\nc": `a\tb\nc`, "abc\u202etxt.exe": `abc\u202etxt.exe`,

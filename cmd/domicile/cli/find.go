@@ -12,15 +12,16 @@ import (
 	"domicile/text"
 )
 
-// argPlaceholder has the names of path parameters in usage texts.
+// argPlaceholder returns the placeholder that usage lines show for a path parameter.
 func argPlaceholder(kind string) string {
 	return cmp.Or(map[string]string{
 		"application": "CLIENT-ID", "id": "NODE", "name": "DOMAIN", "role": "ROLE", "team": "TEAM", "urn": "URN", "user": userPlaceholder,
 	}[kind], strings.ToUpper(kind)+"-ID")
 }
 
-// resolvePath resolves the path of an operation; args are the names or ids of its path parameters. If the operation exists for both organizations and
-// the region, omitting the organization selects the region.
+// resolvePath returns an API client and the URL path of an operation. args are the names or IDs for its path
+// parameters. If the operation exists for both organizations and the region, omitting the organization selects the
+// region.
 func (t *target) resolvePath(cmd *cobra.Command, o api.Spec, args []string) (c *client, path string, err error) {
 	subpath, inOrganization := strings.CutPrefix(o.Path, api.OrganizationsPath+"/:id")
 	subpath = strings.TrimPrefix(subpath, api.Base)
@@ -49,7 +50,8 @@ func (t *target) resolvePath(cmd *cobra.Command, o api.Spec, args []string) (c *
 	return c, path, err
 }
 
-// resolveID resolves a name to an id by searching a list: teams and users have names.
+// resolveID resolves the argument for a path parameter to an ID. Users and teams can be specified by name, and are
+// looked up in the list at listPath. Other arguments are already IDs.
 func (c *client) resolveID(ctx context.Context, o api.Spec, organization, listPath, kind, name string) (string, error) {
 	name, _ = text.ParseName(name)
 	switch {
@@ -67,7 +69,8 @@ func (c *client) resolveID(ctx context.Context, o api.Spec, organization, listPa
 	return name, nil
 }
 
-// send runs an operation: in is a body or a query, and the response is decoded into out, if there is one.
+// send runs an operation. in is either a request body or a url.Values query. If out is not nil, the response is decoded
+// into it.
 func (t *target) send(cmd *cobra.Command, o api.Spec, args []string, in, out any) error {
 	c, path, err := t.resolvePath(cmd, o, args)
 	if err != nil {
@@ -79,13 +82,13 @@ func (t *target) send(cmd *cobra.Command, o api.Spec, args []string, in, out any
 	return c.call(cmd.Context(), o.Method, path, in, out)
 }
 
-// callOperation is send for an operation whose response is returned unchanged.
+// callOperation runs an operation and returns its decoded response.
 func callOperation[In, Out any](t *target, cmd *cobra.Command, o api.Operation[In, Out], args []string, in any) (out Out, err error) {
 	err = t.send(cmd, o.Spec, args, in, &out)
 	return out, err
 }
 
-// sendAndReport is send for a command that says what was done.
+// sendAndReport runs an operation, and prints the formatted message if it succeeds.
 func (t *target) sendAndReport(cmd *cobra.Command, o api.Spec, args []string, in any, format string, values ...any) error {
 	if err := t.send(cmd, o, args, in, nil); err != nil {
 		return err

@@ -16,7 +16,7 @@ import (
 	"domicile/text"
 )
 
-// importFlags are those of domicile import.
+// importFlags holds the flags of "domicile import".
 type importFlags struct {
 	importfile.Options
 	columns   []string
@@ -67,7 +67,7 @@ func newImportCommand() *cobra.Command {
 	return cmd
 }
 
-// parse checks the flags, and makes options of them.
+// parse validates the flags and fills in the import options that are derived from them.
 func (f *importFlags) parse(files int) (err error) {
 	for _, column := range f.columns {
 		if name, header, ok := strings.Cut(column, "="); !ok || f.SetColumn(name, header) != nil {
@@ -98,10 +98,10 @@ func (f *importFlags) parse(files int) (err error) {
 	return nil
 }
 
-// maxImportFileSize bounds a file, in bytes. A realm of 100,000 users has about 150 MiB.
+// maxImportFileSize is the maximum size of an import file in bytes. A realm with 100,000 users takes about 150 MiB.
 const maxImportFileSize = 1 << 30
 
-// readImportFiles reads files. From a directory it reads those that end in .json or .csv.
+// readImportFiles reads the files at the given paths. For a directory, it reads the .json and .csv files in it.
 func readImportFiles(paths []string, stdin io.Reader) (files []importfile.File, err error) {
 	for _, path := range paths {
 		names := []string{path}
@@ -127,7 +127,8 @@ func readImportFiles(paths []string, stdin io.Reader) (files []importfile.File, 
 	return files, nil
 }
 
-// readImportFile checks the size of a regular file before it reads it. The size of a pipe is known only afterwards.
+// readImportFile reads one import file and enforces the size limit. The size of a regular file is checked before
+// reading, but the size of a pipe is known only afterwards.
 func readImportFile(name string, stdin io.Reader) ([]byte, error) {
 	in := stdin
 	if name != "-" {

@@ -20,7 +20,8 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// realmTest is the organization acme, and a provider with the accounts of Ann and of a stranger.
+// realmTest is a fixture with the organization acme and an identity provider that has accounts for Ann and for a
+// stranger.
 type realmTest struct {
 	*shell
 	provider *oidctest.Provider
@@ -44,13 +45,14 @@ func newRealmTest(t *testing.T) realmTest {
 }
 
 const (
-	// stranger has Ann's address without having verified it.
+	// stranger is a Keycloak user who has Ann's email address but has not verified it.
 	stranger = `{"id":"` + bobID + `","username":"mallory","email":"ann@acme.example","emailVerified":false,"enabled":true,
 		"federatedIdentities":[{"identityProvider":"idp","userId":"sub-mallory"}]}`
 	usersOnly = `{"realm":"saas","users":[%s]}`
 )
 
-// realmArgs returns the arguments that import an export with the provider and these users.
+// realmArgs writes a Keycloak realm export with the identity provider and the given users, and returns the arguments to
+// import it.
 func (r realmTest) realmArgs(secret, users string) []string {
 	return []string{writeFile(r.t, "realm.json", `{"realm":"saas","users":[`+users+`],"identityProviders":[{"alias":"idp","providerId":"oidc",
 		"config":{"issuer":"`+r.provider.Issuer()+`","clientId":"saas","clientSecret":"`+secret+`","clientAuthMethod":"client_secret_basic"}}]}`), "--organization", "acme"}
@@ -61,7 +63,7 @@ func (r realmTest) acme() *state.Organization {
 	return o
 }
 
-// canSignIn reports whether an account of the provider gets a session as the user with Ann's address.
+// canSignIn reports whether signing in with the given IdP account creates a session for the user ann@acme.example.
 func (r realmTest) canSignIn(login string) bool {
 	r.t.Helper()
 	sessions := func() int {

@@ -28,7 +28,7 @@ import (
 
 type importResult struct{ importReport }
 
-// runImport runs an import, which must end with this status, and checks the ledger.
+// runImport runs an import, which must exit with the given code, and then checks that the ledger is consistent.
 func (s *shell) runImport(code int, args ...string) (report importResult) {
 	s.t.Helper()
 	out, stderr, got := s.runRaw("", slices.Concat([]string{"import"}, args, []string{"-o", "json", "--url", s.url, "--token-file", s.tokenFile})...)
@@ -50,7 +50,7 @@ func (s *shell) ledgerView() *state.View {
 	return view
 }
 
-// importedUser finds somebody by their reference id.
+// importedUser returns the user with the given reference ID, and the user's organization.
 func (s *shell) importedUser(slug, referenceID string) (*state.Organization, *directory.User) {
 	s.t.Helper()
 	o, _ := s.ledgerView().OrganizationBySlug(slug)
@@ -62,7 +62,7 @@ func (s *shell) importedUser(slug, referenceID string) (*state.Organization, *di
 	return o, user
 }
 
-// wantTeam checks who is in a team, and as what.
+// wantTeam checks the members of a team and their team roles.
 func (s *shell) wantTeam(slug, team string, want ...string) {
 	s.t.Helper()
 	cmd := new(cobra.Command)
@@ -179,7 +179,7 @@ func TestImport_resumesAfterFailure(t *testing.T) {
 	}
 }
 
-// Somebody else takes an address between the draft and the commands.
+// Another request takes an email address after the import is drafted and before its commands are applied.
 func TestImport_handlesConcurrentInvite(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
@@ -195,7 +195,8 @@ func TestImport_handlesConcurrentInvite(t *testing.T) {
 	}
 }
 
-// RoundTrip sends requests for the region's public address to its test server, and others to where they say.
+// RoundTrip sends requests for the region's public address to its test server. Other requests are sent unchanged, but
+// only to the loopback address.
 func (s *shell) RoundTrip(r *http.Request) (*http.Response, error) {
 	if r = r.Clone(r.Context()); r.URL.Host == "us.example.com" {
 		server, _ := url.Parse(s.url)
@@ -243,7 +244,7 @@ func writeKeycloakExport(t *testing.T, issuer string) string {
 func TestImport_keycloak(t *testing.T) {
 	s := newShell(t, func(p *services.Parts) { p.Dev = true }) // the provider has no TLS
 	provider, err := oidctest.New(oidctest.Config{
-		Users:   []oidctest.User{{Subject: "sub-ann", Email: "ann.lee@acme.example", Password: "pw"}}, // only the link leads to her
+		Users:   []oidctest.User{{Subject: "sub-ann", Email: "ann.lee@acme.example", Password: "pw"}}, // the email differs, so only the account link can match her
 		Clients: []oidctest.Client{{ID: "saas", Secret: "s3cret"}},
 	})
 	if err != nil {
@@ -286,7 +287,7 @@ func TestImport_keycloak(t *testing.T) {
 		t.Fatalf("Ann is not signed in: %d at %v", page.StatusCode, trail)
 	}
 
-	// The identity provider provisions them later. It gets its own people, and no guests.
+	// The identity provider provisions the users later. It takes over its own users, but not guests.
 	var token api.CreatedScimToken
 	s.runJSON(&token, "token", "create", "acme")
 	idp := identityProvider{s, token.SCIMBase, string(token.Token)}
@@ -302,7 +303,7 @@ func TestImport_keycloak(t *testing.T) {
 	idp.call(409, "POST", "/Users", `{"userName":"alee"}`)
 }
 
-// identityProvider calls a SCIM endpoint as it was set up once.
+// identityProvider is a SCIM client with a fixed base URL and token.
 type identityProvider struct {
 	*shell
 	base, token string
@@ -327,7 +328,7 @@ func (p identityProvider) call(status int, method, path, body string) (result ma
 	return result
 }
 
-// valuesOf lists one attribute of each element of a list.
+// valuesOf returns the given attribute of each element of a decoded JSON array.
 func valuesOf(list any, attribute string) (all []string) {
 	elements, _ := list.([]any)
 	for _, element := range elements {
@@ -393,7 +394,7 @@ func TestImport_takesOverSCIMEndpoint(t *testing.T) {
 	}
 }
 
-// continueProvisioning does what an identity provider does that knows nothing of the import.
+// continueProvisioning sends the requests of an identity provider that is unaware of the import.
 func continueProvisioning(t *testing.T, idp identityProvider) {
 	t.Helper()
 	want := func(got []string, want ...string) {
@@ -436,7 +437,7 @@ func TestImport_revokedTokenStaysRevoked(t *testing.T) {
 	s.run("token", "revoke", "acme", string(token.ID), "--yes")
 	s.runImport(1, append(args, "acme")...).wantFinding(t, "--organization", "has been revoked")
 	idp.call(401, "GET", "/Users", "")
-	s.runImport(0, append(args, "beta")...) // it was given to the wrong organization
+	s.runImport(0, append(args, "beta")...) // allowed, since the token may have been imported into the wrong organization
 }
 
 func TestImport_rowsForExistingUsers(t *testing.T) {

@@ -11,18 +11,19 @@ import (
 	"domicile/internal/api"
 )
 
-// newImportField matches the fields of an import that a node of v0.13 rejects.
+// newImportField matches the import fields that v0.13 nodes reject.
 var newImportField = regexp.MustCompile(`\.(ignore_names|email_unverified|provider_pending|keep_attributes)$`)
 
 const upgradeHint = "import again once all nodes of the region run this release"
 
-// isNewFieldError reports whether an error comes from a node of v0.13.
+// isNewFieldError reports whether err means that a v0.13 node rejected an import field that it does not know.
 func isNewFieldError(err error) bool {
 	apiErr, ok := errors.AsType[*apiError](err)
 	return ok && apiErr.Status == http.StatusBadRequest && newImportField.MatchString(apiErr.Field)
 }
 
-// postCompatible sends a part without the fields that v0.13 rejects. It refuses what would get more access without them.
+// postCompatible sends a part without the fields that v0.13 rejects. It rejects rows that would grant more access if
+// those fields were omitted.
 func (r *importRun) postCompatible(part api.ImportPart) (api.ImportOutcomes, error) {
 	if part.Organization.IgnoreNames {
 		part.Organization.IgnoreNames = false
@@ -34,7 +35,7 @@ func (r *importRun) postCompatible(part api.ImportPart) (api.ImportOutcomes, err
 	part.People = nil
 	for _, person := range people {
 		if upgradeReason(person) == "" {
-			// A region with such a node has no unverified addresses, so there are none to verify.
+			// A region with a v0.13 node has no unverified email addresses, so there are none to mark as verified.
 			person.EmailUnverified, person.KeepAttributes = nil, false
 			part.People = append(part.People, person)
 		}
@@ -51,7 +52,7 @@ func (r *importRun) postCompatible(part api.ImportPart) (api.ImportOutcomes, err
 	return out, nil
 }
 
-// upgradeReason returns why v0.13 cannot import a person safely, or "".
+// upgradeReason returns the reason why v0.13 cannot import a user safely, or "" if it can.
 func upgradeReason(person api.ImportPerson) string {
 	switch {
 	case person.EmailUnverified != nil && *person.EmailUnverified:
@@ -62,7 +63,8 @@ func upgradeReason(person api.ImportPerson) string {
 	return ""
 }
 
-// checkNameMatch returns a refusal if the region would select an organization by its name, or if the caller cannot check that.
+// checkNameMatch returns a reason to reject the organization if the region would match it by name, or if the caller
+// lacks the permission to check that. Otherwise the reason is empty.
 func (r *importRun) checkNameMatch(org api.ImportOrganization) (reason string, err error) {
 	out, err := r.post(api.ImportPart{DryRun: true, Organization: org})
 	if err != nil || out.Organization.Outcome == api.ImportCreated || out.Organization.Outcome == api.ImportRefused {

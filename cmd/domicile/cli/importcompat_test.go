@@ -11,7 +11,8 @@ import (
 	"testing"
 )
 
-// withOldNode returns a shell whose requests are rejected as by v0.13 if they have a field that it does not know.
+// withOldNode returns a shell behind a proxy that behaves like a v0.13 node: it rejects requests with fields that v0.13
+// does not know.
 func (s *shell) withOldNode() *shell {
 	region, _ := url.Parse(s.url)
 	proxy := httputil.NewSingleHostReverseProxy(region)

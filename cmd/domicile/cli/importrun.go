@@ -19,11 +19,11 @@ import (
 // importReport is the result of an import.
 type importReport struct {
 	DryRun   bool                      `json:"dry_run"`
-	Counts   map[string]map[string]int `json:"counts"` // by kind and outcome
+	Counts   map[string]map[string]int `json:"counts"` // row counts by kind and outcome
 	Findings []importfile.Finding      `json:"findings"`
 }
 
-// importRun sends a plan to a region.
+// importRun sends an import plan to a region and collects the results.
 type importRun struct {
 	importReport
 	cmd      *cobra.Command
@@ -32,7 +32,7 @@ type importRun struct {
 	reported map[importfile.Finding]bool
 
 	people, done int
-	lastProgress time.Time // of the progress
+	lastProgress time.Time // when progress was last printed
 }
 
 func runImport(cmd *cobra.Command, t *target, c *client, plan *importfile.Plan, dryRun bool) error {
@@ -52,7 +52,8 @@ func runImport(cmd *cobra.Command, t *target, c *client, plan *importfile.Plan, 
 	return errors.Join(r.print(t), cmp.Or(runErr, r.rejectionError()))
 }
 
-// send sends a part. If the API refuses the whole request, that counts as the refusal of the one row that it is about.
+// send sends one part of the import. If the API rejects a request that has no teams or users as invalid, send reports
+// that as the outcome of the request's single row instead of as an error.
 func (r *importRun) send(part api.ImportPart) (out api.ImportOutcomes, err error) {
 	part.DryRun = r.DryRun
 	if out, err = r.post(part); isNewFieldError(err) {
@@ -73,7 +74,8 @@ func rejectedOutcome(reason string) api.ImportOutcome {
 	return api.ImportOutcome{Outcome: api.ImportRefused, Notes: []string{reason}}
 }
 
-// importOrganization sends an organization's data. Its SCIM endpoint comes last, so that the identity provider never sees a partial import.
+// importOrganization imports an organization and its data. Its SCIM endpoint is imported last, so that the identity
+// provider never sees a partial import.
 func (r *importRun) importOrganization(o *importfile.Organization) error {
 	orgPart := api.ImportPart{Organization: o.ImportOrganization}
 	out, err := r.send(orgPart)
@@ -112,8 +114,8 @@ func (r *importRun) importOrganization(o *importfile.Organization) error {
 	return err
 }
 
-// importConnection sends a connection in its own request, because the region contacts its provider. If it is refused, its linked accounts are
-// not imported either.
+// importConnection sends a connection in a separate request, because the region contacts the identity provider to
+// create it. If the connection is rejected, the accounts linked to it are not imported either.
 func (r *importRun) importConnection(o *importfile.Organization, c *importfile.Connection) error {
 	out, err := r.send(api.ImportPart{Organization: o.ImportOrganization, Connections: []api.NewConnection{c.NewConnection}})
 	if err != nil {
@@ -152,7 +154,7 @@ func (r *importRun) importRows(part *importfile.Part) error {
 	return nil
 }
 
-// recordOutcome records the outcome of a row. A row that is in several parts counts once.
+// recordOutcome records the outcome of a row. A row that appears in several parts is counted once.
 func (r *importRun) recordOutcome(kind string, row *importfile.Source, outcome api.ImportOutcome) {
 	for _, note := range outcome.Notes {
 		r.addFinding(importfile.Finding{Source: *row, Refused: outcome.Outcome == api.ImportRefused, Why: note})
@@ -219,7 +221,8 @@ func (r *importRun) print(t *target) error {
 	return err
 }
 
-// findingsTable lists the refused rows first. If many rows have the same cause, it shows only the first.
+// findingsTable returns a table of the findings, with rejected rows first. If many rows have the same cause, it lists
+// only the first few and counts the rest.
 func (r *importReport) findingsTable() table {
 	tbl := table{headers: []string{"WHERE", "WHAT", "OUTCOME", "WHY"}}
 	for _, kind := range []struct {

@@ -11,13 +11,13 @@ import (
 	"domicile/internal/api"
 )
 
-// IssuerCheck asks a running region which CA signed the certificates that its nodes present.
+// IssuerCheck checks which CA issued the certificates of a running region's nodes.
 type IssuerCheck struct {
 	target
 	enabled bool
 }
 
-// NewIssuerCheck adds --check-nodes, and the flags that name a region, to a command.
+// NewIssuerCheck returns an IssuerCheck and adds its flags to cmd: --check-nodes and the flags that select a region.
 func NewIssuerCheck(cmd *cobra.Command) *IssuerCheck {
 	c := new(IssuerCheck)
 	c.addFlags(cmd)
@@ -25,14 +25,14 @@ func NewIssuerCheck(cmd *cobra.Command) *IssuerCheck {
 	return c
 }
 
-// Requested reports whether a flag asks for the check. The environment alone does not: scripts that work on files may
-// run with the address of another region, or without a network.
+// Requested reports whether a flag enabled the check. Environment variables alone do not enable it, because scripts
+// that only work on files may run with the URL of another region, or without a network.
 func (c *IssuerCheck) Requested() bool {
 	return c.enabled || cmp.Or(c.url, c.tokenFile, c.dev, c.region) != ""
 }
 
-// Run returns an error unless every member presents a certificate of the CA with this id. If the check was not
-// requested, it only says so.
+// Run returns an error unless every node presents a certificate from the CA with the given ID. If the check was not
+// requested, Run only prints a warning.
 func (c *IssuerCheck) Run(cmd *cobra.Command, issuer string) error {
 	if !c.Requested() {
 		cmd.PrintErrln("The running nodes were not checked; one that still has its old certificate will be cut off. Add --check-nodes to check them.")

@@ -30,7 +30,8 @@ func newKeyCommand() *cobra.Command {
 func newKeyRevokeCommand(n resource[api.KeyDescendant]) *cobra.Command {
 	o := api.Do.RevokeKey.Spec
 	return newOperationCommand("revoke", o, "Revoke an API key, or sign out a browser", func(cmd *cobra.Command, args []string, in any) error {
-		// The key is revoked even without the list: a node of an earlier release does not have it.
+		// Revoke the key even if listing its descendants fails, because nodes of earlier releases do not support that
+		// operation.
 		created, listErr := callOperation(n.target, cmd, api.Do.ListKeyDescendants, args, nil)
 		if err := n.target.send(cmd, o, args, in, nil); err != nil {
 			return err

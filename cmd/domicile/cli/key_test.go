@@ -13,7 +13,7 @@ func TestKey(t *testing.T) {
 	s.run("org", "create", "other")
 	var key, owned api.CreatedKey
 	s.runJSON(&key, "key", "create", "--name", "Payroll", "--right", "people:read", "--right", "organizations:read", "--organization", "acme", "--expires-in", "90d")
-	file := writeFile(t, "key", string(key.Secret)+"\n") // takes the place of the operator's token
+	file := writeFile(t, "key", string(key.Secret)+"\n") // used instead of the operator token
 	if out, stderr, code := s.runRaw("", "user", "list", "acme", "--url", s.url, "--token-file", file); code != 0 {
 		t.Errorf("with the key: exit %d: %s%s", code, out, stderr)
 	}

@@ -11,7 +11,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// NewKeyringCommand returns pki rotate-keyring, whose last steps ask the region.
+// NewKeyringCommand returns the "pki rotate-keyring" command. It is in this package because the last steps of a
+// rotation call the region's API.
 func NewKeyringCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "rotate-keyring",
@@ -88,7 +89,7 @@ func (t *target) printKeyringStatus(cmd *cobra.Command, o api.Operation[api.None
 	return t.print(cmd.OutOrStdout(), ring, tbl)
 }
 
-// removeKey removes a key that the region knows, and no longer needs.
+// removeKey returns ring without the given key. It fails unless the region confirms that the key is no longer needed.
 func (t *target) removeKey(cmd *cobra.Command, ring *seal.Keyring, id string) (*seal.Keyring, error) {
 	next, err := ring.WithoutKey(id)
 	if err != nil {

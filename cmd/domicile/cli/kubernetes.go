@@ -18,7 +18,7 @@ import (
 	"domicile/internal/seal"
 )
 
-// kubernetesClient is the small client of the Kubernetes API that the Helm chart's Jobs use from inside a pod.
+// kubernetesClient is a minimal Kubernetes API client, which the Helm chart's Jobs use from inside a pod.
 type kubernetesClient struct {
 	api       *client
 	namespace string
@@ -28,7 +28,8 @@ func addServiceAccountFlag(cmd *cobra.Command, account *string) {
 	cmd.Flags().StringVar(account, "service-account", "/var/run/secrets/kubernetes.io/serviceaccount", "`directory` with the pod's token, ca.crt and namespace")
 }
 
-// newKubernetesClient reads the service account in a directory. Outside of a pod, it returns the usage error notInPod.
+// newKubernetesClient returns a client that uses the service account in accountDir. Outside a pod, it returns a usage
+// error with the message notInPod.
 func newKubernetesClient(accountDir, notInPod string) (*kubernetesClient, error) {
 	host, port := os.Getenv("KUBERNETES_SERVICE_HOST"), os.Getenv("KUBERNETES_SERVICE_PORT")
 	if host == "" || port == "" {
@@ -74,7 +75,7 @@ func (k *kubernetesClient) call(ctx context.Context, method, path string, patch,
 		return false, nil
 	case resp.StatusCode >= http.StatusMultipleChoices:
 		var status struct{ Message string }
-		_ = body.Decode(&status) // Without a message, the status is enough.
+		_ = body.Decode(&status) // If there is no message, the HTTP status is enough.
 		return false, fmt.Errorf("%s %s: Kubernetes returned %s: %s", method, path, resp.Status, sanitize(status.Message))
 	}
 	if err := body.Decode(out); err != nil {

@@ -12,7 +12,7 @@ import (
 	"domicile/text"
 )
 
-// explainTeamOrRole says why somebody has one team or role, or why not.
+// explainTeamOrRole prints why a user does or does not have a specific team or role.
 func (t *target) explainTeamOrRole(cmd *cobra.Command, args []string) error {
 	if name, _ := text.ParseName(args[2]); name == "" {
 		return Usagef("ROLE is empty")
@@ -36,7 +36,7 @@ func (t *target) explainTeamOrRole(cmd *cobra.Command, args []string) error {
 	return t.PrintResult(cmd.OutOrStdout(), "%s does not have %s: %s.", found.UserName, access, describeMissingAccess(&found))
 }
 
-// describeMissingAccess says why somebody does not have a team or role.
+// describeMissingAccess explains why a user does not have a team or role.
 func describeMissingAccess(explanation *api.AccessExplanation) string {
 	var groups []string
 	for _, name := range explanation.Groups {

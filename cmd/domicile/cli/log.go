@@ -11,7 +11,8 @@ import (
 	"domicile/internal/api"
 )
 
-// newLogListCommand is list for a log: it limits the number of rows by default, and can write CSV.
+// newLogListCommand returns the list command for a log. Unlike other list commands, it limits the number of rows by
+// default and can write CSV.
 func newLogListCommand[In, Out, T any](n resource[T], o api.Operation[In, Out], short string) *cobra.Command {
 	var limit *int
 	var csv *bool
@@ -32,7 +33,7 @@ func newLogListCommand[In, Out, T any](n resource[T], o api.Operation[In, Out], 
 	return cmd
 }
 
-// writeCSV writes the rows that match a query as CSV.
+// writeCSV writes the log rows that match a query to standard output as CSV.
 func (t *target) writeCSV(cmd *cobra.Command, o api.Spec, args []string, query url.Values) error {
 	c, path, err := t.resolvePath(cmd, o, args)
 	if err != nil {

@@ -36,7 +36,7 @@ func newLossGetCommand(t *target) *cobra.Command {
 	})
 }
 
-// lostAccessTable has a row for each thing that somebody lost.
+// lostAccessTable returns a table with one row for each account, group, team or role that a user lost.
 func lostAccessTable(users []api.LossOfUser) table {
 	tbl := table{headers: []string{"USER", "NOW", "LOST", "AT", "WHY", "BY", "REQUEST", "ID"}, emptyText: "Nobody of them is there any more."}
 	for _, user := range users {
@@ -51,7 +51,7 @@ func lostAccessTable(users []api.LossOfUser) table {
 	return tbl
 }
 
-// describeLostAccess names what somebody lost, and says whether it is back.
+// describeLostAccess describes one item that a user lost, and adds its current state if it is no longer lost.
 func describeLostAccess(item *api.LostThing) string {
 	desc := "account"
 	switch item.What {
@@ -101,20 +101,21 @@ func newLossRestoreCommand(t *target) *cobra.Command {
 	return cmd
 }
 
-// parseTimeFlag parses the start of a period, or its last moment: a day, or a time as tables show it.
+// parseTimeFlag parses the value of --since or --until, which is a date or a time as printed in tables. It returns the
+// first or last instant of the period, or nil if the value is empty.
 func parseTimeFlag(flag, value string, normalize func(string) (string, error)) (*time.Time, error) {
 	normalized, err := normalize(value)
 	if err != nil {
 		return nil, Usagef("--%s: %s", flag, err)
 	}
 	at, err := time.Parse(time.RFC3339, normalized)
-	if err != nil { // nothing was given
+	if err != nil { // the flag is empty
 		return nil, nil
 	}
 	if _, err := text.ParseDate(value); flag == "until" && err == nil {
-		at = at.Add(-time.Microsecond) // the end of that day is the next one
+		at = at.Add(-time.Microsecond) // a date was parsed as the start of the next day
 	} else if flag == "until" && at.Nanosecond() == 0 {
-		at = at.Add(time.Second - time.Microsecond) // tables show no parts of a second
+		at = at.Add(time.Second - time.Microsecond) // include the whole second, because tables omit fractions
 	}
 	return &at, nil
 }
@@ -129,7 +130,7 @@ func newLossEndCommand(t *target) *cobra.Command {
 				return err
 			}
 			if len(ids) == 0 {
-				ids = []string{""} // everybody
+				ids = []string{""} // an empty ID selects all users
 			}
 			for _, id := range ids {
 				if _, err := callOperation(t, cmd, api.Do.EndLossRestoration, args[:2], url.Values{"user": {id}}); err != nil {

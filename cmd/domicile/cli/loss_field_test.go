@@ -12,7 +12,8 @@ import (
 	"domicile/text"
 )
 
-// A renamed group costs its people their team: the commands say why, and give a part back.
+// When a group is renamed and its members lose their team, the commands explain why and can restore some of the
+// memberships.
 func TestLoss_explainsAndRestoresAfterGroupRename(t *testing.T) {
 	s := newShellWithGroups(t, "site-a")
 	var org api.Organization
@@ -64,7 +65,8 @@ func TestLoss_explainsAndRestoresAfterGroupRename(t *testing.T) {
 	}
 }
 
-// A rule about a group that was deleted has its name, and one command lets another one of that name take its place.
+// A mapping still shows the name of a deleted group, and "mapping take-over" moves the mapping to a new group with the
+// same name.
 func TestMappingTakeOver_replacesDeletedGroup(t *testing.T) {
 	s := newShellWithGroups(t, "IT")
 	s.run("mapping", "apply", "acme", writeFile(t, "rules.json", `{"auto":{"roles":[{"group":"IT","role":"administrator"}]}}`), "--yes")
@@ -85,7 +87,7 @@ func TestMappingTakeOver_replacesDeletedGroup(t *testing.T) {
 	}
 }
 
-// In an exported file people edit the name, so the id beside it must not win.
+// Users edit the group name in an exported file, so the old ID next to the name must not silently take precedence.
 func TestMappingApply_rejectsMismatchedNameAndID(t *testing.T) {
 	s := newShellWithGroups(t, "Interns", "Admins")
 	s.run("mapping", "apply", "acme", writeFile(t, "rules.json", `{"auto":{"roles":[{"group":"Interns","role":"administrator"}]}}`), "--yes")
@@ -98,7 +100,8 @@ func TestMappingApply_rejectsMismatchedNameAndID(t *testing.T) {
 	}
 }
 
-// A period is given as everywhere else: by days, or by times as tables show them.
+// The flags --since and --until accept the same formats as in other commands: a date, or a time as it is printed in
+// tables.
 func TestLossRestore_parsesSinceAndUntil(t *testing.T) {
 	for input, want := range map[string][2]string{
 		"2030-01-31 12:00:03Z":      {"2030-01-31T12:00:03Z", "2030-01-31T12:00:03.999999Z"},

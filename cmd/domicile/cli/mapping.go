@@ -24,7 +24,8 @@ func newMappingCommand() *cobra.Command {
 		newMappingWaitCommand(t, "activate", "Let groups lead to teams and roles, after a look at what that changes", false))
 }
 
-// mappingsTable shows the rules of the active mode. Those of the other mode are in the file that export writes.
+// mappingsTable returns a table of the group mappings of the active mode. To see the mappings of the other mode, use
+// "mapping export".
 func mappingsTable(a *api.Access) table {
 	mode := a.Mode
 	if a.Waiting {
@@ -50,7 +51,7 @@ func mappingsTable(a *api.Access) table {
 	return table{rows: append(rows, []string{"everybody is", defaultRole}, []string{"owner by group", formatBool(a.OwnerByGroup)})}
 }
 
-// formatMappedGroup names the group of a rule, and marks it if it was deleted.
+// formatMappedGroup returns the name of the group in a mapping, with a note if the group has been deleted.
 func formatMappedGroup(name string, state api.GroupState) string {
 	switch name = cmp.Or(name, "a group that was deleted long ago"); {
 	case state.Now != "":
@@ -127,7 +128,7 @@ func newMappingApplyCommand(t *target) *cobra.Command {
 	return cmd
 }
 
-// applyFlags holds the confirmations that a person gives in advance for a change of rules.
+// applyFlags holds the flags that confirm a change of group mappings in advance.
 type applyFlags struct {
 	yes     bool
 	confirm string
@@ -141,7 +142,8 @@ func addApplyFlags(cmd *cobra.Command) *applyFlags {
 	return flags
 }
 
-// newMappingWaitCommand makes the commands for a first connection.
+// newMappingWaitCommand returns the "mapping wait" or "mapping activate" command. These commands hold back and then
+// apply the group mappings when an identity provider is first connected.
 func newMappingWaitCommand(t *target, verb, short string, waiting bool) *cobra.Command {
 	cmd := &cobra.Command{Use: verb + " ORGANIZATION", Short: short, Args: ValidateArgs(cobra.ExactArgs(1))}
 	flags := addApplyFlags(cmd)
@@ -195,7 +197,9 @@ func newMappingUndoCommand(t *target) *cobra.Command {
 	return cmd
 }
 
-// previewMappings asks what rules would change: the first people, and all counts. To convert people, it first has to ask who they are.
+// previewMappings returns the effect that the given mappings would have: all counts, and the first page of affected
+// users. If convert is set, it uses a first preview to find the users to convert, adds them to mappings, and previews
+// again.
 func (t *target) previewMappings(cmd *cobra.Command, organization string, mappings map[string]any, convert bool) (api.AccessPreview, error) {
 	preview, err := callOperation(t, cmd, api.Do.PreviewAccess, []string{organization}, mappings)
 	if err != nil || !convert || len(preview.Collisions) == 0 {
@@ -209,8 +213,8 @@ func (t *target) previewMappings(cmd *cobra.Command, organization string, mappin
 	return t.previewMappings(cmd, organization, mappings, false)
 }
 
-// applyMappings shows what rules would change, asks for confirmation, and applies them. If the effect has changed by then, it shows the new preview
-// and asks again.
+// applyMappings previews group mappings, asks for confirmation, and applies them. If their effect has changed since the
+// preview, it shows the new preview and asks again.
 func (t *target) applyMappings(cmd *cobra.Command, organization string, mappings any, flags *applyFlags) error {
 	data, err := json.Marshal(mappings)
 	if err != nil {
@@ -249,7 +253,7 @@ func (t *target) applyMappings(cmd *cobra.Command, organization string, mappings
 	}
 }
 
-// confirmMappings shows a preview and asks for confirmation.
+// confirmMappings prints a preview and asks for confirmation.
 func confirmMappings(cmd *cobra.Command, preview *api.AccessPreview) error {
 	if err := new(Output).print(cmd.ErrOrStderr(), preview, mappingPreviewTable(preview)); err != nil {
 		return err
@@ -260,7 +264,8 @@ func confirmMappings(cmd *cobra.Command, preview *api.AccessPreview) error {
 	return promptYesNo(cmd, "Put these rules in force?")
 }
 
-// mappingPreviewTable shows a preview: important notes, then teams, roles and the first people.
+// mappingPreviewTable formats a preview as a table: totals and warnings first, then teams, roles and the first page of
+// users.
 func mappingPreviewTable(p *api.AccessPreview) table {
 	t := table{rows: [][]string{{"people", fmt.Sprintf("%d of %d gain something, %d lose something", p.Gain, p.People, p.Lose)}}}
 	for _, warning := range p.Warnings {
@@ -273,7 +278,7 @@ func mappingPreviewTable(p *api.AccessPreview) table {
 		}
 		t.rows = append(t.rows, []string{"by hand", person.UserName + note})
 	}
-	const maxTeamRows = 50 // rows about teams, so that the top does not scroll away
+	const maxTeamRows = 50 // keeps the top of the table from scrolling off the screen
 	teams := slices.Clone(p.Teams)
 	slices.SortStableFunc(teams, func(a, b api.TeamChange) int { return cmp.Compare(b.Gain+b.Lose, a.Gain+a.Lose) })
 	for _, team := range teams[:min(len(teams), maxTeamRows)] {
@@ -298,7 +303,7 @@ func mappingPreviewTable(p *api.AccessPreview) table {
 	return t
 }
 
-// formatAccess shows somebody's roles and teams in one line.
+// formatAccess formats a user's roles and teams on one line.
 func formatAccess(a *api.UserAccess) string {
 	items := append([]string{a.Role}, a.Roles...)
 	for _, team := range a.Teams {

@@ -16,7 +16,7 @@ import (
 	"domicile/internal/api"
 )
 
-// newShellWithGroups is a shell with an organization and groups of the identity provider's.
+// newShellWithGroups returns a shell with the organization acme, which has SCIM groups with the given names.
 func newShellWithGroups(t *testing.T, names ...string) *shell {
 	s := newShell(t)
 	s.run("org", "create", "acme")
@@ -35,7 +35,8 @@ func (s *shell) createGroup(organization, name string) {
 	}})
 }
 
-// Rules come from files as editors save them. Errors name the file or the name in it, before anything changes.
+// Mapping files are accepted in the encodings that editors use. Errors identify the file or the invalid name in it, and
+// are reported before anything changes.
 func TestMapping_files(t *testing.T) {
 	const good = `{"mode":"auto","auto":{"roles":[{"group":"küche & \"Bar\"","role":"administrator"}]}}`
 	s := newShellWithGroups(t, `Küche & "Bar"`)
@@ -76,7 +77,7 @@ func TestMapping_files(t *testing.T) {
 	}
 }
 
-// If the preview is out of date when the user confirms, they see the current one and are asked again.
+// If the preview is out of date when the user confirms, the command shows the current preview and prompts again.
 func TestMapping_promptsAgainAfterStalePreview(t *testing.T) {
 	s := newShellWithGroups(t, "Sales")
 	person, shell := newTerminal(t)
@@ -108,7 +109,7 @@ func TestMapping_promptsAgainAfterStalePreview(t *testing.T) {
 	}
 }
 
-// Without a confirmation, the current preview is shown with the refusal.
+// With --yes there is no prompt, so a stale preview makes the command fail and print the current preview.
 func TestMapping_failsOnStalePreviewWithoutPrompt(t *testing.T) {
 	s := newShellWithGroups(t, "Sales")
 	region, err := url.Parse(s.url)
@@ -129,7 +130,8 @@ func TestMapping_failsOnStalePreviewWithoutPrompt(t *testing.T) {
 	}
 }
 
-// People who are here by hand already are handed over with the change, and the preview says what that gives them.
+// With --convert, existing users who were not provisioned are converted to SCIM users along with the change, and the
+// preview shows the access that they gain.
 func TestMapping_convertsExistingUsers(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
@@ -164,7 +166,7 @@ func TestMapping_convertsExistingUsers(t *testing.T) {
 	}
 }
 
-// Teams are called by any name that people give them.
+// Commands can refer to a team by name, whatever characters the name contains.
 func TestTeam_names(t *testing.T) {
 	s := newShellWithGroups(t, "Sales")
 	for _, name := range []string{`Süd "1" / O'Hara`, "100 %", "a?b#c", ".."} {
@@ -179,7 +181,7 @@ func TestTeam_names(t *testing.T) {
 	s.expectError(1, "there is no team", "team", "members", "acme", "")
 }
 
-// For one team or role, the output says why the person has it, or what is missing.
+// Given a team or role, "explain" prints why the user has it, or why not.
 func TestExplain_singleTeamOrRole(t *testing.T) {
 	s := newShellWithGroups(t, "IT", "Sales")
 	s.provision("acme", "ada", "ada@acme.example")

@@ -31,7 +31,7 @@ func newMemberCommand() *cobra.Command {
 		keep, newMemberScaleCommand(t))
 }
 
-// formatMemberRole names what a member does: leader, voter, or learner before it has a vote.
+// formatMemberRole returns a node's Raft role: leader, voter, or learner if it has no vote yet.
 func formatMemberRole(m *api.Member) string {
 	switch {
 	case m.Leader:
@@ -42,7 +42,7 @@ func formatMemberRole(m *api.Member) string {
 	return "learner"
 }
 
-// formatMemberData says whether a member's data is known to differ.
+// formatMemberData returns a node's divergence status, "ok" if no divergence is known, or "-" if the node is down.
 func formatMemberData(m *api.Member) string {
 	if m.State == "down" {
 		return "-"
@@ -50,7 +50,7 @@ func formatMemberData(m *api.Member) string {
 	return cmp.Or(m.Divergence, "ok")
 }
 
-// formatMemberDisk says how much of a member's disk is used, in one word.
+// formatMemberDisk returns a node's disk usage as a percentage, "full", or "-" if the usage is unknown.
 func formatMemberDisk(m *api.Member) string {
 	switch {
 	case m.DiskFull:

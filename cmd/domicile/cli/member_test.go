@@ -85,7 +85,7 @@ func TestMemberKeep_needsConfirmationAndMarksTheOthers(t *testing.T) {
 	}
 }
 
-// fixedMembersOperator is an operator with fixed members.
+// fixedMembersOperator is an admin.Operator that reports a fixed list of nodes.
 type fixedMembersOperator struct {
 	admin.Operator
 	members []directory.Member

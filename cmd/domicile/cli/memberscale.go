@@ -17,7 +17,8 @@ import (
 	"domicile/internal/pause"
 )
 
-// The chart's first three nodes are the seeds, and a region has seven votes.
+// Limits on the number of replicas. The chart uses the first three nodes as seeds, and a region has at most seven
+// voters.
 const (
 	minReplicas = 3
 	maxReplicas = 7
@@ -40,7 +41,7 @@ func newMemberScaleCommand(t *target) *cobra.Command {
 			if s.region, err = t.client(); err != nil {
 				return err
 			}
-			// A reused connection could lead to a node that has just been removed.
+			// Disable keep-alives, because a reused connection could go to a node that has just been removed.
 			s.region.http.Transport = &http.Transport{DisableKeepAlives: true, TLSClientConfig: &tls.Config{ServerName: serverName}}
 			if s.set, err = openStatefulSet(args[0], account); err != nil {
 				return err
@@ -59,7 +60,7 @@ func newMemberScaleCommand(t *target) *cobra.Command {
 	return cmd
 }
 
-// scaler brings the members of a region in line with the pods that its StatefulSet is about to have.
+// scaler adjusts a region's membership to match the number of pods that its StatefulSet is about to have.
 type scaler struct {
 	region *client
 	set    *statefulSet
@@ -69,7 +70,8 @@ type scaler struct {
 
 var errResizeWhileStopped = errors.New("a stopped region cannot change its size")
 
-// run retries until it succeeds: elections, new permissions and the deletion of volumes all take a moment.
+// run retries until scaling succeeds or ctx is done, because elections, new permissions and volume deletions all take
+// some time.
 func (s *scaler) run(ctx context.Context) error {
 	var lastErr error
 	for {
@@ -92,7 +94,7 @@ func (s *scaler) runOnce(ctx context.Context) error {
 	switch {
 	case err != nil:
 		return err
-	case from == s.to: // the region is not asked: this upgrade may be what repairs it
+	case from == s.to: // do not contact the region, which may be down until this upgrade repairs it
 		return nil
 	case s.to == 0:
 		return s.set.saveSize(ctx, from)
@@ -118,8 +120,9 @@ func (s *scaler) runOnce(ctx context.Context) error {
 
 const membersPath = api.Base + "/members"
 
-// moveLeadership moves leadership to a node that stays. A removed leader hands over to any node, perhaps the next one to be removed, and
-// that second election would fail the requests at the node that is already removed.
+// moveLeadership transfers leadership to a remaining node if the leader is about to be removed. Otherwise the leader
+// could hand over to the next node to be removed, and the resulting second election would fail requests on the node
+// that was already removed.
 func (s *scaler) moveLeadership(ctx context.Context, members []api.Member) error {
 	leader := slices.IndexFunc(members, func(m api.Member) bool { return m.Leader })
 	if leader < 0 {
@@ -137,7 +140,7 @@ func (s *scaler) moveLeadership(ctx context.Context, members []api.Member) error
 	return err
 }
 
-// nodesToRemove names the nodes that will have no pod, the last one first.
+// nodesToRemove returns the names of the nodes that will have no pod after scaling, highest ordinal first.
 func (s *scaler) nodesToRemove() (nodes []string) {
 	for ordinal := maxReplicas - 1; ordinal >= s.to; ordinal-- {
 		nodes = append(nodes, s.set.nodeName(ordinal))
@@ -145,8 +148,9 @@ func (s *scaler) nodesToRemove() (nodes []string) {
 	return nodes
 }
 
-// removeNodes selects nodes by ordinal only, never because they are silent. It continues after a refusal, which the removal of a dead node
-// may resolve.
+// removeNodes removes the nodes that will have no pod. It selects nodes only by ordinal, never because they are
+// unreachable. It continues after a rejected removal, because removing a dead node may allow that removal to succeed on
+// the next attempt.
 func (s *scaler) removeNodes(ctx context.Context, members []api.Member) (errs error) {
 	for _, node := range s.nodesToRemove() {
 		if !slices.ContainsFunc(members, func(m api.Member) bool { return m.Node == node }) {
@@ -161,7 +165,8 @@ func (s *scaler) removeNodes(ctx context.Context, members []api.Member) (errs er
 	return errs
 }
 
-// allowRejoin deletes the volume first: the list of removed names is the only record that the volume is stale.
+// allowRejoin allows removed nodes whose pods will return to join again. It deletes each node's old volume first,
+// because the list of removed nodes is the only record that the volume is stale.
 func (s *scaler) allowRejoin(ctx context.Context, from int, removed []api.RemovedMember) error {
 	for ordinal := from; ordinal < s.to; ordinal++ {
 		node := s.set.nodeName(ordinal)

@@ -18,15 +18,17 @@ import (
 	"domicile/internal/api"
 )
 
-// scaleFixture is a region and its StatefulSet as member scale finds them. make chart has the real ones.
+// scaleFixture describes a fake region and its StatefulSet before "member scale" runs. "make chart" tests against real
+// ones.
 type scaleFixture struct {
 	replicas, annotated int
-	members, removed    string // names; us-1 is silent
-	leader              string // empty: us-0
+	members, removed    string // space-separated node names; us-1 is always down
+	leader              string // defaults to us-0
 	failingChange       string // a change that fails
 }
 
-// serve returns a shell in a pod, the pod's service account, and what was changed so far.
+// serve starts the fake servers. It returns a shell that appears to run in a pod, the pod's service account directory,
+// and a function that lists the changes made so far.
 func (c scaleFixture) serve(t *testing.T) (*shell, string, func() string) {
 	var mu sync.Mutex
 	var changes []string

@@ -8,7 +8,7 @@ import (
 	"strconv"
 )
 
-// statefulSet is the StatefulSet that member scale prepares, with its volume claims.
+// statefulSet gives "member scale" access to a StatefulSet and its volume claims.
 type statefulSet struct {
 	*kubernetesClient
 	name string
@@ -31,21 +31,23 @@ func (s *statefulSet) dataClaimPath(ordinal int) string {
 	return s.claimPath("data-" + s.nodeName(ordinal))
 }
 
-// replicas is 0 before the StatefulSet exists: some tools run the hooks of upgrades at installation, too.
+// replicas returns the StatefulSet's replica count, or 0 if the StatefulSet does not exist yet. That happens because
+// some tools also run upgrade hooks during installation.
 func (s *statefulSet) replicas(ctx context.Context) (int, error) {
 	var set struct{ Spec struct{ Replicas int } }
 	_, err := s.call(ctx, http.MethodGet, "/apis/apps/v1/namespaces/"+s.namespace+"/statefulsets/"+s.name, nil, &set)
 	return set.Spec.Replicas, err
 }
 
-// sizeAnnotation records the number of nodes for the time when none is running. It is on the first volume's claim, so that it lasts as long
-// as the data.
+// sizeAnnotation records the number of nodes, so that it is known while the region is stopped. It is stored on the
+// first node's volume claim, so it lasts as long as the data does.
 type sizeAnnotation struct {
 	Metadata struct {
 		Annotations struct {
 			Nodes int `json:"domicile/nodes,string"`
-			// Policy keeps Helm from deleting the claim. A revision that restores lists the claim, so after a failed rollback
-			// to it, Helm takes the claim for its own, even if the StatefulSet has replaced it since.
+			// Policy prevents Helm from deleting the claim. A Helm revision that restores a backup includes the claim
+			// in its manifest. After a failed rollback to such a revision, Helm considers the claim its own, even if
+			// the StatefulSet has replaced the claim since.
 			Policy string `json:"helm.sh/resource-policy"`
 		} `json:"annotations"`
 	} `json:"metadata"`
@@ -59,14 +61,15 @@ func (s *statefulSet) saveSize(ctx context.Context, nodes int) error {
 	return err
 }
 
-// loadSize is 0 where there is no note.
+// loadSize returns the number of nodes that saveSize recorded, or 0 if there is no record.
 func (s *statefulSet) loadSize(ctx context.Context) (int, error) {
 	var claim sizeAnnotation
 	_, err := s.call(ctx, http.MethodGet, s.dataClaimPath(0), nil, &claim)
 	return claim.Metadata.Annotations.Nodes, err
 }
 
-// deleteVolume fails until the claim is gone. Kubernetes keeps it for as long as the old pod is stopping.
+// deleteVolume deletes a node's volume claim, and returns an error for as long as the claim still exists. Kubernetes
+// keeps the claim until the old pod has stopped.
 func (s *statefulSet) deleteVolume(ctx context.Context, ordinal int) error {
 	found, err := s.call(ctx, http.MethodDelete, s.dataClaimPath(ordinal), nil, new(struct{}))
 	if err == nil && found {

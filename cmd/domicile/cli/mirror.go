@@ -22,7 +22,7 @@ import (
 	"domicile/text"
 )
 
-// mirrorSchema says where a mirror's tables are.
+// mirrorSchema holds the flags that locate a mirror's tables: the file with the database URL, and the schema name.
 type mirrorSchema struct{ file, name string }
 
 func (s *mirrorSchema) openDatabase() (*mirror.Database, error) {
@@ -114,7 +114,7 @@ func newMirrorStatusCommand(t *target, schema *mirrorSchema) *cobra.Command {
 	return cmd
 }
 
-// eventFeed is a region's feed as a mirror reads it.
+// eventFeed implements mirror.Feed using a region's API.
 type eventFeed struct{ *client }
 
 func feedPath(organization, suffix string) string {
@@ -150,7 +150,8 @@ func (f eventFeed) Source(ctx context.Context, organization string) (source api.
 	return source, markPermanent(err)
 }
 
-// markPermanent turns a permanent error of the region into a mirror.PermanentError.
+// markPermanent wraps an API error that retrying cannot fix, so that the mirror stops instead of retrying. It returns
+// other errors unchanged.
 func markPermanent(err error) error {
 	if status := errorStatus(err); status/100 == 4 && status != http.StatusRequestTimeout && status != http.StatusTooManyRequests {
 		return mirror.PermanentError{Err: err}
@@ -167,7 +168,7 @@ func (f eventFeed) Snapshot(ctx context.Context, organization string) (io.ReadCl
 func (f eventFeed) Events(ctx context.Context, organization, after string, wait time.Duration) (page api.Events, err error) {
 	query := url.Values{"after": {after}, "page_size": {"1000"}, "wait": {strconv.Itoa(int(wait.Seconds()))}}
 	err = f.call(ctx, http.MethodGet, feedPath(organization, "?"+query.Encode()), nil, &page)
-	if status := errorStatus(err); status == http.StatusGone || status == http.StatusBadRequest { // or the position is invalid
+	if status := errorStatus(err); status == http.StatusGone || status == http.StatusBadRequest { // the position has expired or is invalid
 		return page, mirror.ErrMissed
 	}
 	return page, err

@@ -16,7 +16,7 @@ import (
 	"domicile/test/postgres"
 )
 
-// The stories share a server, which takes a second to make.
+// The subtests share one PostgreSQL server, because creating one takes a second.
 func TestMirror(t *testing.T) {
 	server, err := postgres.New(t.Context())
 	if err != nil {
@@ -136,7 +136,8 @@ func testMirrorAttributes(s *mirrorFixture) {
 	s.wantRows(attributes+" GROUP BY 1", "{}")
 }
 
-// The application's own objects on the tables survive a new snapshot, and do not stop the mirror.
+// The application's own views and foreign keys on the mirrored tables survive a new snapshot, and do not block the
+// mirror.
 func testMirrorForeignKeys(s *mirrorFixture) {
 	s.createUsers("ada", "alan", "grace", "linus", "rosa")
 	s.setReferenceID("alan", "42")
@@ -177,7 +178,7 @@ func testMirrorForeignKeys(s *mirrorFixture) {
 	s.wantRows(countAcmeRows, "0")
 }
 
-// Readers see no part of a snapshot, and no part of a change that has more events than a page.
+// Readers never see a partial snapshot, or a partial change whose events span several pages.
 func testMirrorAtomicUpdates(s *mirrorFixture) {
 	var names []string
 	for i := range 1100 {
@@ -185,7 +186,7 @@ func testMirrorAtomicUpdates(s *mirrorFixture) {
 	}
 	ids := s.createUsers(names...)
 	var truncated atomic.Bool
-	var seen []string // at each request
+	var seen []string // result of the watched query at each request
 	watched := "SELECT count(*) FROM pg_tables WHERE schemaname = 'domicile'"
 	region := s.startProxy(func(w http.ResponseWriter, r *http.Request) bool {
 		rows, err := s.query(watched)
@@ -201,7 +202,7 @@ func testMirrorAtomicUpdates(s *mirrorFixture) {
 		if resp, err := http.DefaultClient.Do(request); err == nil {
 			body, _ := io.ReadAll(resp.Body)
 			_ = resp.Body.Close()
-			_, _ = w.Write(body[:strings.LastIndex(string(body), `{"id"`)]) // all but its end
+			_, _ = w.Write(body[:strings.LastIndex(string(body), `{"id"`)]) // truncate the snapshot
 		}
 		return true
 	})
@@ -221,7 +222,7 @@ func testMirrorAtomicUpdates(s *mirrorFixture) {
 	s.wantRows(watched, "1100")
 }
 
-// Two mirrors share a schema while the region and the database go away.
+// Two mirrors share a schema during outages of the region and of the database.
 func testMirrorOutages(s *mirrorFixture) {
 	var down atomic.Bool
 	var rejected atomic.Int32
@@ -259,7 +260,7 @@ func testMirrorOutages(s *mirrorFixture) {
 	if one, other := first(), second(); one != nil || other != nil {
 		s.t.Errorf("the mirrors ended with %v and %v", one, other)
 	}
-	s.wantRows("SELECT id FROM told ORDER BY 1", "alan; grace; linus") // each event once
+	s.wantRows("SELECT id FROM told ORDER BY 1", "alan; grace; linus") // each event was applied exactly once
 	s.wantMatchesRegion()
 
 	down.Store(true)
@@ -347,7 +348,7 @@ func testMirrorErrors(s *mirrorFixture) {
 	s.wantRows(selectUserNames, "ada")
 }
 
-// PostgreSQL refuses zero bytes in texts, and long texts in most indexes.
+// PostgreSQL rejects NUL bytes in text values, and long values in most indexes.
 func testMirrorUnusualStrings(s *mirrorFixture) {
 	titles := s.withKey("--attribute", "title")
 	titles.catchUp()
@@ -384,7 +385,7 @@ func testMirrorStatus(s *mirrorFixture) {
 	}
 }
 
-// The manual's query runs, and its table names every column.
+// The example query in docs/mirror.md must work, and that page must list every column.
 func testMirrorDocs(s *mirrorFixture) {
 	page, err := os.ReadFile("../../../docs/mirror.md")
 	if err != nil {

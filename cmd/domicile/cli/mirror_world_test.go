@@ -16,13 +16,13 @@ import (
 	"domicile/test/postgres"
 )
 
-// mirrorFixture is a region with the organization acme, and an application's database.
+// mirrorFixture is a region with the organization acme, together with an application's database.
 type mirrorFixture struct {
 	*shell
 	server   *postgres.Server
 	database string
-	urlFile  string // file with its URL
-	acme     string // id
+	urlFile  string // path of the file that contains the database URL
+	acme     string // organization ID
 }
 
 func newMirrorFixture(t *testing.T, server *postgres.Server, database string) *mirrorFixture {
@@ -35,7 +35,7 @@ func newMirrorFixture(t *testing.T, server *postgres.Server, database string) *m
 	return s
 }
 
-// query returns the rows of the last of some statements as text.
+// query runs SQL statements and returns the rows of the last one as text.
 func (s *mirrorFixture) query(statements string) (string, error) {
 	conn, err := pgx.Connect(s.t.Context(), s.server.URL("postgres", s.database))
 	if err != nil {
@@ -73,7 +73,7 @@ func (s *mirrorFixture) wantRows(query, want string) {
 	}
 }
 
-// waitForRows is has for a mirror that runs beside the test.
+// waitForRows polls until the query returns want. Use it when a mirror runs in the background.
 func (s *mirrorFixture) waitForRows(query, want string) {
 	s.t.Helper()
 	for end := time.Now().Add(30 * time.Second); ; time.Sleep(20 * time.Millisecond) {
@@ -93,7 +93,7 @@ func (s *mirrorFixture) catchUp(args ...string) string {
 	return s.run(append([]string{"mirror", "--once", "--to-file", s.urlFile}, args...)...)
 }
 
-// catchUpFromEvents is catchUp where events must be enough.
+// catchUpFromEvents is like catchUp, but fails the test if the mirror reads a snapshot.
 func (s *mirrorFixture) catchUpFromEvents(args ...string) {
 	s.t.Helper()
 	if log := s.catchUp(args...); strings.Contains(log, "snapshot") {
@@ -106,7 +106,7 @@ func (s *mirrorFixture) wantMirrorError(part string, args ...string) {
 	s.expectError(1, part, append([]string{"mirror", "--once", "--to-file", s.urlFile}, args...)...)
 }
 
-// wantMatchesRegion compares all tables with those that a new snapshot makes.
+// wantMatchesRegion checks that all tables equal those created from a fresh snapshot.
 func (s *mirrorFixture) wantMatchesRegion() {
 	s.t.Helper()
 	s.catchUp("--schema", "fresh")
@@ -119,7 +119,8 @@ func (s *mirrorFixture) wantMatchesRegion() {
 	s.mustQuery("DROP SCHEMA fresh CASCADE")
 }
 
-// startMirror runs one beside the test, and returns what stops it and tells how it ended.
+// startMirror runs a mirror in the background. It returns a function that stops the mirror and returns its error, and a
+// channel that is closed when the mirror exits.
 func (s *mirrorFixture) startMirror(address string) (stop func() error, ended <-chan struct{}) {
 	ctx, cancel := context.WithCancel(s.t.Context())
 	done := make(chan struct{})
@@ -137,7 +138,7 @@ func (s *mirrorFixture) startMirror(address string) (stop func() error, ended <-
 	return stop, done
 }
 
-// withKey is the same with a new key that reads events.
+// withKey returns a copy of s that uses a new API key with the events:read permission.
 func (s *mirrorFixture) withKey(args ...string) *mirrorFixture {
 	s.t.Helper()
 	var key api.CreatedKey
@@ -147,14 +148,14 @@ func (s *mirrorFixture) withKey(args ...string) *mirrorFixture {
 	return &other
 }
 
-// withCluster is the same database with another cluster.
+// withCluster returns a copy of s that uses the same database with another cluster.
 func (s *mirrorFixture) withCluster(cluster *shell) *mirrorFixture {
 	other := *s
 	other.shell = cluster
 	return &other
 }
 
-// createUsers makes people of acme whose ids are their names.
+// createUsers creates SCIM users in acme, using their names as IDs.
 func (s *mirrorFixture) createUsers(names ...string) (ids []directory.ResourceID) {
 	for _, name := range names {
 		ids = append(ids, directory.ResourceID(name))
@@ -165,11 +166,11 @@ func (s *mirrorFixture) createUsers(names ...string) (ids []directory.ResourceID
 	return ids
 }
 
-// expireEvents lets the events that a mirror has not read expire.
+// expireEvents advances the clock until the events that the mirror has not read expire.
 func (s *mirrorFixture) expireEvents() {
 	s.ledger.Advance(31 * 24 * time.Hour)
 	s.run("org", "update", "acme", "--name", "Acme "+s.ledger.Now().Format(time.DateOnly))
 }
 
-// isEventsRequest reports whether a request is for a page of the feed.
+// isEventsRequest reports whether r requests a page of the event feed.
 func isEventsRequest(r *http.Request) bool { return strings.HasSuffix(r.URL.Path, "/events") }

@@ -14,7 +14,8 @@ import (
 	"domicile/internal/textfile"
 )
 
-// newMoveCommand has the single steps of a move: for owners, and for when no machine reaches both clusters.
+// newMoveCommand returns the commands for the individual steps of a move. They are used by owners, and when no single
+// machine can reach both clusters.
 func newMoveCommand() *cobra.Command {
 	t, do := new(target), api.Do
 	n := resource[api.MoveStatus]{target: t, table: moveTable}
@@ -32,7 +33,7 @@ func newMoveCommand() *cobra.Command {
 	)
 }
 
-// newMoveStepCommand is a step whose request is a file from the other cluster.
+// newMoveStepCommand returns the command for a step that reads its request from a file written on the other cluster.
 func newMoveStepCommand[In any](n resource[api.MoveStatus], verb string, o api.Operation[In, api.MoveStatus], flag, usage string) *cobra.Command {
 	cmd := &cobra.Command{Use: usageLine(verb, o.Spec), Short: o.Summary, Args: ValidateArgs(cobra.ExactArgs(1))}
 	file := cmd.Flags().String(flag, "", usage)
@@ -49,7 +50,7 @@ func newMoveStepCommand[In any](n resource[api.MoveStatus], verb string, o api.O
 	return cmd
 }
 
-// readMoveFile reads a small JSON file that another cluster produced.
+// readMoveFile reads a small JSON file that the other cluster produced.
 func readMoveFile[T any](cmd *cobra.Command, file string) (*T, error) {
 	data, err := textfile.ReadFileOrStdin(file, cmd.InOrStdin())
 	if err != nil {

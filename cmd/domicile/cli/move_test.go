@@ -24,7 +24,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// newOtherCluster is a shell of a second cluster, in the first or second region, with the role that newShellWithCustomer uses.
+// newOtherCluster returns a shell for a second cluster in the region with the given index, 0 or 1. The cluster has the
+// role that newShellWithCustomer uses.
 func newOtherCluster(t *testing.T, region int, changes ...func(*services.Parts)) *shell {
 	var ledger *fsmtest.Ledger
 	s := newShell(t, func(p *services.Parts) {
@@ -41,7 +42,7 @@ func newOtherCluster(t *testing.T, region int, changes ...func(*services.Parts))
 	return s
 }
 
-// consentToMove has an owner's program consent to a move of acme, and returns the organization's id.
+// consentToMove consents to a move of acme with an owner's API key, and returns the organization ID.
 func (s *shell) consentToMove(region string) string {
 	var acme api.Organization
 	s.runJSON(&acme, "org", "get", "acme")
@@ -58,7 +59,7 @@ func (s *shell) consentToMove(region string) string {
 	return acme.ID
 }
 
-// exportFiles returns all that the API shows of acme, by file, but for some files.
+// exportFiles exports acme and returns the contents of each file by name, except for the files in without.
 func (s *shell) exportFiles(without ...string) map[string]string {
 	dir, files := s.t.TempDir(), make(map[string]string)
 	s.run("org", "export", "acme", "--out", dir)
@@ -71,7 +72,7 @@ func (s *shell) exportFiles(without ...string) map[string]string {
 	return files
 }
 
-// wantSameFiles compares exports, but for what matches ignored.
+// wantSameFiles compares two exports, skipping text that matches the regular expression ignored.
 func wantSameFiles(t *testing.T, got, want map[string]string, ignored string) {
 	t.Helper()
 	lines := func(text string) []string {
@@ -91,7 +92,8 @@ func wantSameFiles(t *testing.T, got, want map[string]string, ignored string) {
 	}
 }
 
-// wantResponse checks status and words of the answer to a request with the operator's token.
+// wantResponse sends a request with the operator token, and checks that the response has the given status and contains
+// substr.
 func (s *shell) wantResponse(status int, substr, method, path, body string) {
 	s.t.Helper()
 	request, _ := http.NewRequestWithContext(s.t.Context(), method, s.url+path, strings.NewReader(body))
@@ -108,14 +110,14 @@ func (s *shell) wantResponse(status int, substr, method, path, body string) {
 	}
 }
 
-// A move goes on wherever it is interrupted, and within a region everything is kept.
+// A move resumes after an interruption at any step, and a move within a region preserves all data.
 func TestOrgMove(t *testing.T) {
 	one, _ := newShellWithCustomer(t)
 	two := newOtherCluster(t, 0)
 	one.expectError(2, "say where to", "org", "move", "acme")
 	one.expectError(1, "an owner has to consent", "org", "move", "acme", "--to-url", two.url, "--to-token-file", two.tokenFile)
 	id := one.consentToMove("us")
-	before := one.exportFiles("index", "audit", "move", "roles") // which are the region's
+	before := one.exportFiles("index", "audit", "move", "roles") // these files depend on the region
 	var left atomic.Int32                                        // requests until one fails
 	failNth := func(w http.ResponseWriter, _ *http.Request) bool {
 		fails := left.Add(-1) == 0
@@ -141,7 +143,8 @@ func TestOrgMove(t *testing.T) {
 	one.wantResponse(http.StatusServiceUnavailable, "another cluster", http.MethodPost, "/scim/v2/"+id+"/Users", "not read")
 }
 
-// People carry files to another region, and the old one tells everybody where to go.
+// An organization is moved to another region by copying files manually. Afterwards, the old region points all callers
+// to the new one.
 func TestMove_byFiles(t *testing.T) {
 	us, _ := newShellWithCustomer(t)
 	eu := newOtherCluster(t, 1)
@@ -197,7 +200,8 @@ func TestOrgCopy(t *testing.T) {
 	}
 }
 
-// An owner deletes all that they can, and then the operator deletes the organization. Each time the commands of the manual bring it back.
+// First everything that an owner can delete is deleted, and then the whole organization. Each time, the documented
+// commands restore the data.
 func TestOrgRestore_everything(t *testing.T) {
 	location := t.TempDir()
 	s, _ := newShellWithCustomer(t, func(p *services.Parts) {
@@ -240,5 +244,5 @@ func TestOrgRestore_everything(t *testing.T) {
 	withLogs := s.exportFiles("index", "audit")
 	s.run("org", "delete", "acme", "--yes")
 	s.run(restore[:6]...)
-	wantSameFiles(t, s.exportFiles(), withLogs, `"cursor": .*`) // receivers are told to read a snapshot
+	wantSameFiles(t, s.exportFiles(), withLogs, `"cursor": .*`) // the cursor changes, so that consumers read a new snapshot
 }

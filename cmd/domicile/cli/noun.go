@@ -11,19 +11,20 @@ import (
 	"domicile/internal/api"
 )
 
-// resource defines how commands display one kind of resource. T is its type in the API.
+// resource defines how commands display one kind of API resource, whose type is T.
 type resource[T any] struct {
-	target    *target                    // It is not embedded, because the compiler would wrap all its methods for each T.
-	columns   string                     // of a list, see listed
+	target    *target                    // not embedded, because the compiler would generate wrappers of all its methods for each T
+	columns   string                     // columns of the list view, in the format of listTable
 	emptyText string                     // printed for an empty list
 	computed  map[string]func(*T) string // computed columns, by header
 	firstRows string                     // labels of the rows that come first in the detail view
-	extraRows func(*T) [][]string        // extra rows of the detail view; nil: none
-	table     func(*T) table             // replaces the detail view; nil: a row for each field
+	extraRows func(*T) [][]string        // returns additional rows for the detail view; may be nil
+	table     func(*T) table             // replaces the detail view; if nil, the view has one row per field
 }
 
-// newOperationCommand creates the command for an operation. Its arguments are the path parameters, and its flags come from the tags of the request
-// type; run gets their values. Without a short text it uses the operation's.
+// newOperationCommand returns the command for an API operation. The command's arguments are the operation's path
+// parameters, and its flags come from the struct tags of the request type. The values of both are passed to run. If
+// short is empty, the operation's summary is used.
 func newOperationCommand(verb string, o api.Spec, short string, run func(cmd *cobra.Command, args []string, in any) error) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: usageLine(verb, o), Short: cmp.Or(short, o.Summary), Args: ValidateArgs(cobra.ExactArgs(strings.Count(o.Path, ":"))),
@@ -39,7 +40,7 @@ func newOperationCommand(verb string, o api.Spec, short string, run func(cmd *co
 	return cmd
 }
 
-// usageLine is the line of usage of a command for an operation.
+// usageLine returns the usage line of the command for an operation.
 func usageLine(verb string, o api.Spec) string {
 	subpath, inOrganization := strings.CutPrefix(o.Path, api.OrganizationsPath+"/:id")
 	if inOrganization {
@@ -53,14 +54,14 @@ func usageLine(verb string, o api.Spec) string {
 	return verb
 }
 
-// newShowCommand is a command that prints the resulting resource.
+// newShowCommand returns a command that runs an operation and prints the resulting resource.
 func newShowCommand[In, Out, T any](n resource[T], verb string, o api.Operation[In, Out], short string, examples ...string) *cobra.Command {
 	cmd := newOperationCommand(verb, o.Spec, short, func(cmd *cobra.Command, args []string, in any) error { return n.show(cmd, o.Spec, args, in) })
 	cmd.Example = strings.Join(examples, "\n")
 	return cmd
 }
 
-// newListCommand is a command that prints all resources, or those that match its flags.
+// newListCommand returns a command that lists all resources, or those that match its flags.
 func newListCommand[In, Out, T any](n resource[T], verb string, o api.Operation[In, Out], short string) *cobra.Command {
 	return newOperationCommand(verb, o.Spec, short, func(cmd *cobra.Command, args []string, in any) error {
 		query, _ := in.(url.Values)
@@ -68,7 +69,8 @@ func newListCommand[In, Out, T any](n resource[T], verb string, o api.Operation[
 	})
 }
 
-// newActionCommand is a command that prints a confirmation, with its last argument for %s.
+// newActionCommand returns a command that runs an operation and prints message. A %s in message is replaced with the
+// command's last argument.
 func newActionCommand[In, Out any](t *target, verb string, o api.Operation[In, Out], short, message string) *cobra.Command {
 	return newOperationCommand(verb, o.Spec, short, func(cmd *cobra.Command, args []string, in any) error {
 		return t.sendAndReport(cmd, o.Spec, args, in, "%s", strings.Replace(message, "%s", strings.Join(args[max(0, len(args)-1):], ""), 1))
@@ -97,7 +99,7 @@ func (n *resource[T]) print(cmd *cobra.Command, item *T) error {
 	return n.target.print(cmd.OutOrStdout(), item, t)
 }
 
-// list prints the resources that match a query, at most limit of them; 0 is all.
+// list prints the resources that match a query. If limit is positive, it prints at most limit resources.
 func (n *resource[T]) list(cmd *cobra.Command, o api.Spec, args []string, query url.Values, limit int) error {
 	c, path, err := n.target.resolvePath(cmd, o, args)
 	if err != nil {
@@ -110,7 +112,8 @@ func (n *resource[T]) list(cmd *cobra.Command, o api.Spec, args []string, query 
 	return n.target.print(cmd.OutOrStdout(), all, listTable(all, n.columns, n.computed, n.emptyText))
 }
 
-// listFieldName returns the member of a response that has the rows: the first list.
+// listFieldName returns the JSON name of the field that holds the items of a list response, which is the first slice
+// field.
 func listFieldName(response reflect.Type) string {
 	for _, field := range api.FieldsOf(response, nil) {
 		if field.Type.Kind() == reflect.Slice {

@@ -6,7 +6,8 @@ import (
 	"slices"
 )
 
-// orderedObject is a JSON object of the API whose members stay in their order, also those that this release does not know.
+// orderedObject is a JSON object that preserves the order of its members, including members that this release does not
+// know.
 type orderedObject []objectMember
 
 type objectMember struct {
@@ -17,7 +18,7 @@ type objectMember struct {
 // UnmarshalJSON implements json.Unmarshaler.
 func (o *orderedObject) UnmarshalJSON(data []byte) error {
 	dec := json.NewDecoder(bytes.NewReader(data))
-	_, err := dec.Token() // the brace
+	_, err := dec.Token() // opening brace
 	for err == nil && dec.More() {
 		var m objectMember
 		var name json.Token
@@ -46,7 +47,8 @@ func (o orderedObject) MarshalJSON() ([]byte, error) {
 	return append(data, '}'), nil
 }
 
-// getString returns a member: a text, or the JSON of anything else. "" is none.
+// getString returns the value of a member if it is a string, and its raw JSON otherwise. It returns "" if the member is
+// missing or null.
 func (o orderedObject) getString(name string) (text string) {
 	for _, m := range o {
 		if m.name == name && json.Unmarshal(m.value, &text) != nil {
@@ -56,12 +58,13 @@ func (o orderedObject) getString(name string) (text string) {
 	return text
 }
 
-// without returns the object without some members.
+// without returns a copy of the object without the named members.
 func (o orderedObject) without(names ...string) orderedObject {
 	return slices.DeleteFunc(slices.Clone(o), func(m objectMember) bool { return slices.Contains(names, m.name) })
 }
 
-// merge returns the object with the members of another value at its end. They replace those of the same name.
+// merge returns a copy of the object with the members of value appended. They replace existing members of the same
+// name.
 func (o orderedObject) merge(value any) (orderedObject, error) {
 	data, err := json.Marshal(value)
 	if err != nil {

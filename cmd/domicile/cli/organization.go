@@ -76,7 +76,7 @@ func newOrgUpdateCommand(n resource[api.Organization]) *cobra.Command {
 	return cmd
 }
 
-// confirmSuspension shows how many people a suspension affects, and asks for confirmation.
+// confirmSuspension shows how many users a suspension would affect, and asks for confirmation.
 func confirmSuspension(cmd *cobra.Command, n resource[api.Organization], name string) error {
 	preview, err := callOperation(n.target, cmd, api.Do.PreviewSignIn, []string{name}, map[string]any{"suspended": true})
 	if err != nil {

@@ -18,7 +18,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// usageError is an invalid command line: exit status 2.
+// usageError reports an invalid command line. It results in exit status 2.
 type usageError struct{ error }
 
 // Unwrap returns the cause.
@@ -26,7 +26,7 @@ func (e usageError) Unwrap() error { return e.error }
 
 func Usagef(format string, args ...any) error { return usageError{fmt.Errorf(format, args...)} }
 
-// ExitCode is the exit status for the error of a command: 0 for none, 2 for an invalid command line, else 1.
+// ExitCode returns the exit status for a command's error: 0 for nil, 2 for an invalid command line, and 1 otherwise.
 func ExitCode(err error) int {
 	if err == nil {
 		return 0
@@ -37,7 +37,8 @@ func ExitCode(err error) int {
 	return 1
 }
 
-// ValidateArgs turns cobra's errors about arguments and required flags into usage errors. Every command gets its Args from here.
+// ValidateArgs wraps check so that errors about arguments and required flags become usage errors. Every command should
+// use it for its Args field.
 func ValidateArgs(check cobra.PositionalArgs) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		err := check(cmd, args)
@@ -51,7 +52,7 @@ func ValidateArgs(check cobra.PositionalArgs) cobra.PositionalArgs {
 	}
 }
 
-// NewParentCommand creates a command that only has subcommands.
+// NewParentCommand returns a command that does nothing but hold subcommands.
 func NewParentCommand(use, short string, children ...*cobra.Command) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: use, Short: short,
@@ -67,26 +68,28 @@ func NewParentCommand(use, short string, children ...*cobra.Command) *cobra.Comm
 	return cmd
 }
 
-// newCommandGroup is a parent of commands that talk to a region.
+// newCommandGroup returns a parent command for subcommands that call a region's API, with the flags that they share.
 func newCommandGroup(use, short string, t *target, children ...*cobra.Command) *cobra.Command {
 	cmd := NewParentCommand(use, short, children...)
 	t.addFlags(cmd)
 	return cmd
 }
 
-// table is how an answer looks to people: rows under headers, or without headers a list of names and values.
+// table is the human-readable form of a response. It has either rows with column headers or, if headers is nil, a list
+// of names and values.
 type table struct {
 	headers   []string
 	rows      [][]string
 	emptyText string // printed instead of an empty table
 }
 
-// Output is a command's output format: text for people (the zero value), or JSON. Every command has the flag for it.
+// Output is a command's output format: human-readable text (the zero value) or JSON. Every command has an --output flag
+// that sets it.
 type Output string
 
 const outputJSON Output = "json"
 
-// AddFlag adds the flag to a command and to those below it.
+// AddFlag adds the --output flag to cmd and its subcommands.
 func (o *Output) AddFlag(cmd *cobra.Command) {
 	cmd.PersistentFlags().VarP(o, "output", "o", "table or json")
 }
@@ -113,8 +116,9 @@ func (o *Output) String() string { return cmp.Or(string(*o), "table") }
 // Type implements pflag.Value.
 func (o *Output) Type() string { return "string" }
 
-// sanitize makes untrusted text safe to print on one line: it escapes characters that control the terminal, end the line or change the
-// text direction. Joiners stay, because some languages and emoji need them.
+// sanitize makes untrusted text safe to print on one line. It escapes characters that control the terminal, end the
+// line or change the text direction. Zero-width joiners and non-joiners are kept, because some languages and emoji need
+// them.
 func sanitize(text string) string {
 	if !strings.ContainsFunc(text, needsEscape) && utf8.ValidString(text) {
 		return text
@@ -133,13 +137,13 @@ func sanitize(text string) string {
 	return b.String()
 }
 
-// needsEscape reports whether a character controls the display instead of being displayed.
+// needsEscape reports whether r is a control or formatting character that affects the display instead of being printed.
 func needsEscape(r rune) bool {
 	const nonJoiner, joiner = '\u200c', '\u200d'
 	return unicode.In(r, unicode.Cc, unicode.Cf, unicode.Zl, unicode.Zp) && r != nonJoiner && r != joiner
 }
 
-// sanitizeLines is visible for a text whose line breaks are trusted.
+// sanitizeLines is like sanitize, but keeps line breaks. Use it only if the line breaks in text are trusted.
 func sanitizeLines(text string) string {
 	lines := strings.Split(text, "\n")
 	for i := range lines {
@@ -148,10 +152,10 @@ func sanitizeLines(text string) string {
 	return strings.Join(lines, "\n")
 }
 
-// ErrorMessage is the message that a command prints for its error.
+// ErrorMessage returns the message to print for a command's error, with control characters escaped.
 func ErrorMessage(err error) string { return sanitizeLines(err.Error()) }
 
-// print writes a response in the chosen format.
+// print writes value as JSON or t as text, depending on the output format.
 func (o *Output) print(w io.Writer, value any, t table) error {
 	if o.IsJSON() {
 		return printJSON(w, value)
@@ -183,10 +187,11 @@ func printJSON(w io.Writer, value any) error {
 	return err
 }
 
-// htmlUnescaper undoes the HTML escapes of the JSON encoder. It skips an escaped backslash, and the text after it.
+// htmlUnescaper undoes the JSON encoder's HTML escaping. It replaces an escaped backslash with itself, so that the text
+// after it is not mistaken for an escape sequence.
 var htmlUnescaper = strings.NewReplacer(`\\`, `\\`, `\u003c`, "<", `\u003e`, ">", `\u0026`, "&")
 
-// marshalReadable writes a value as JSON that people can read. Its lines after the first begin with a margin.
+// marshalReadable encodes value as indented JSON that is safe to print. Every line after the first starts with prefix.
 func marshalReadable(value any, prefix string) ([]byte, error) {
 	data, err := json.Marshal(value)
 	if err != nil {
@@ -197,12 +202,12 @@ func marshalReadable(value any, prefix string) ([]byte, error) {
 	return indented.Bytes(), err
 }
 
-// sanitizeJSON escapes the same characters as visible in JSON, without changing its value.
+// sanitizeJSON escapes the same characters as sanitize in a JSON document, without changing the document's value.
 func sanitizeJSON(data []byte) []byte {
 	var out []byte
 	for _, r := range string(data) {
 		switch {
-		case r < ' ' || !needsEscape(r): // the encoder escapes control characters in strings
+		case r < ' ' || !needsEscape(r): // the encoder has already escaped ASCII control characters in strings
 			out = utf8.AppendRune(out, r)
 		case r > 0xffff:
 			high, low := utf16.EncodeRune(r)
@@ -214,7 +219,7 @@ func sanitizeJSON(data []byte) []byte {
 	return out
 }
 
-// PrintResult prints the result of a command in one line.
+// PrintResult prints a one-line message with the result of a command.
 func (o *Output) PrintResult(w io.Writer, format string, args ...any) error {
 	text := fmt.Sprintf(format, args...)
 	if !o.IsJSON() {
@@ -223,7 +228,7 @@ func (o *Output) PrintResult(w io.Writer, format string, args ...any) error {
 	return o.printMessage(w, text)
 }
 
-// printMessage is Done for a text of several lines.
+// printMessage is like PrintResult, but for a message that may have several lines.
 func (o *Output) printMessage(w io.Writer, text string) error {
 	if o.IsJSON() {
 		return printJSON(w, struct {
@@ -234,13 +239,13 @@ func (o *Output) printMessage(w io.Writer, text string) error {
 	return err
 }
 
-// formatTime formats a time for lists. The Z marks it as UTC.
+// formatTime formats a time for tables, to the minute. The Z suffix marks it as UTC.
 func formatTime(t time.Time) string { return t.UTC().Format("2006-01-02 15:04Z") }
 
-// formatTimeWithSeconds is day with seconds, for events in quick succession.
+// formatTimeWithSeconds is like formatTime, but includes seconds, for events that happen in quick succession.
 func formatTimeWithSeconds(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05Z") }
 
-// formatTimeOrNever formats an optional time.
+// formatTimeOrNever is like formatTime, but returns "never" if t is nil.
 func formatTimeOrNever(t *time.Time) string {
 	if t == nil {
 		return "never"
@@ -248,10 +253,10 @@ func formatTimeOrNever(t *time.Time) string {
 	return formatTime(*t)
 }
 
-// orDash shows a dash for an empty cell.
+// orDash returns s, or "-" if s is empty.
 func orDash(s string) string { return cmp.Or(s, "-") }
 
-// formatBool shows a boolean in a cell.
+// formatBool returns "yes" or "no" for a table cell.
 func formatBool(b bool) string {
 	if b {
 		return "yes"

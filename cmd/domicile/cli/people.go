@@ -14,17 +14,17 @@ import (
 	"domicile/text"
 )
 
-// userScope selects the users among which a name is looked up.
+// userScope selects which users to search when resolving a name.
 type userScope uint8
 
 const (
 	currentUsers userScope = iota
-	deletedUsers           // those that may be restored
+	deletedUsers           // deleted users that can still be restored
 	currentOrDeletedUsers
 )
 
-// resolveUser resolves an id, a user name or an e-mail address to the user's id. An id takes precedence over a name that looks like one. A
-// name or address that several users have is refused.
+// resolveUser resolves an ID, user name or email address to a user ID. An ID takes precedence over a name that looks
+// like one. It returns an error if several users have the name or address.
 func (c *client) resolveUser(ctx context.Context, path, name string, scope userScope) (string, error) {
 	name, _ = text.ParseName(name)
 	if name == "" {
@@ -53,13 +53,13 @@ func (c *client) resolveUser(ctx context.Context, path, name string, scope userS
 	return requireSingleMatch(found, name, func(u api.UserWithGroups) (id, label string) { return u.ID, u.UserName })
 }
 
-// hasNameOrEmail reports whether a name is the user's user name or one of their addresses.
+// hasNameOrEmail reports whether name is the user's user name or one of their email addresses.
 func hasNameOrEmail(u *api.UserWithGroups, name string) bool {
 	same := func(other string) bool { return strings.EqualFold(other, name) }
 	return same(u.UserName) || slices.ContainsFunc(u.Emails, same)
 }
 
-// userNotFoundError says that nobody has the name.
+// userNotFoundError is returned for a name that matches no user.
 type userNotFoundError struct {
 	name  string
 	scope userScope
@@ -72,7 +72,7 @@ func (e *userNotFoundError) Error() string {
 	return fmt.Sprintf("there is no user %q", e.name)
 }
 
-// ignoreNotFound ignores a not-found error.
+// ignoreNotFound returns nil if err is a 404 response, and err otherwise.
 func ignoreNotFound(err error) error {
 	if errorStatus(err) == http.StatusNotFound {
 		return nil
@@ -80,7 +80,8 @@ func ignoreNotFound(err error) error {
 	return err
 }
 
-// requireSingleMatch returns the id of the single match for a name. If there are several, the error lists them.
+// requireSingleMatch returns the ID of the only match for a name. If there are several matches, it returns an error
+// that lists them.
 func requireSingleMatch[T any](matches []T, name string, describe func(T) (id, label string)) (string, error) {
 	if len(matches) == 1 {
 		id, _ := describe(matches[0])
@@ -94,7 +95,7 @@ func requireSingleMatch[T any](matches []T, name string, describe func(T) (id, l
 	return "", fmt.Errorf("%s could be each of %d; say which by its id: %s", name, len(matches), strings.Join(candidates, ", "))
 }
 
-// resolveUsers resolves names to user ids.
+// resolveUsers resolves IDs, user names or email addresses to user IDs.
 func (t *target) resolveUsers(cmd *cobra.Command, organization string, names ...string) ([]string, error) {
 	c, path, err := t.organization(cmd, organization)
 	ids := make([]string, len(names))

@@ -10,7 +10,7 @@ import (
 	"domicile/internal/api"
 )
 
-// TestPeople_byName names users in every way that there is: by id, user name and address, in any letter case.
+// Commands accept a user's ID, user name or email address, and ignore the case of the address.
 func TestPeople_byName(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme", "--domain", "acme.example")
@@ -41,7 +41,7 @@ func TestPeople_byName(t *testing.T) {
 	s.expectError(2, "the user is empty", "user", "get", "acme", "")
 }
 
-// TestPeople_ambiguous: an address that two users have names neither.
+// An email address that two users share is rejected as ambiguous.
 func TestPeople_ambiguous(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme", "--domain", "acme.example")
@@ -59,7 +59,7 @@ func TestPeople_ambiguous(t *testing.T) {
 	}
 }
 
-// Whatever a command says, -o json has it as JSON.
+// With -o json, commands that normally print a sentence also print valid JSON.
 func TestOutput_printsMessagesAsJSON(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme", "--domain", "acme.example")
@@ -81,7 +81,7 @@ func TestOutput_printsMessagesAsJSON(t *testing.T) {
 	s.expectError(2, "table or json", "org", "list", "-o", "yaml")
 }
 
-// An id of the first releases may begin with a hyphen.
+// IDs created by early releases may begin with a hyphen.
 func TestArguments_acceptIDWithLeadingHyphen(t *testing.T) {
 	old := "-" + strings.Repeat("aB3_-9", 7)
 	for line, want := range map[string]string{
@@ -99,17 +99,18 @@ func TestArguments_acceptIDWithLeadingHyphen(t *testing.T) {
 	}
 	s := newShell(t)
 	s.run("org", "create", "acme")
-	s.expectError(1, "credentials", "credentials", "delete", "acme", old) // it got as far as the region
+	s.expectError(1, "credentials", "credentials", "delete", "acme", old) // the error comes from the region, not from flag parsing
 }
 
-// provision makes a user as an identity provider would, and returns the id.
+// provision creates a user through SCIM and returns the user ID.
 func (s *shell) provision(organization, name, address string) string {
 	s.t.Helper()
 	return s.scimRequester(organization)(http.MethodPost, "/Users", `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"`+name+
 		`","emails":[{"value":"`+address+`","primary":true}]}`)["id"].(string)
 }
 
-// scimRequester returns what sends requests as an organization's identity provider would, and returns the answers. They must succeed.
+// scimRequester returns a function that sends a SCIM request for the organization and returns the decoded response. The
+// function fails the test if the request fails.
 func (s *shell) scimRequester(organization string) func(method, path, body string) map[string]any {
 	s.t.Helper()
 	var org struct{ ID string }

@@ -7,10 +7,11 @@ import (
 	"time"
 )
 
-// progressInterval is the pause between two lines of progress.
+// progressInterval is the time between two progress messages.
 const progressInterval = 2 * time.Second
 
-// showProgress prints the result of status at intervals, until stop is called. Work that ends sooner prints nothing.
+// showProgress prints the result of status periodically until stop is called. It prints nothing if stop is called
+// within the first interval.
 func showProgress(w io.Writer, status func() string) (stop func()) {
 	done := make(chan struct{})
 	var printer sync.WaitGroup
@@ -32,17 +33,17 @@ func showProgress(w io.Writer, status func() string) (stop func()) {
 	}
 }
 
-// showWaiting is showProgress for work that has no measure.
+// showWaiting is like showProgress, but for work whose progress cannot be measured.
 func showWaiting(w io.Writer, subject any) (stop func()) {
 	return showProgress(w, func() string { return fmt.Sprint("waiting for ", subject) })
 }
 
-// progressWriter writes to a command's standard error from several goroutines.
+// progressWriter writes progress messages to a command's standard error. It is safe for concurrent use.
 type progressWriter struct {
 	stderr func() io.Writer
 
 	mu   sync.Mutex
-	last time.Time // of the last write
+	last time.Time // time of the last write; guarded by mu
 }
 
 // Write implements io.Writer.
@@ -53,7 +54,8 @@ func (n *progressWriter) Write(p []byte) (int, error) {
 	return n.stderr().Write(p)
 }
 
-// printWaiting says why a request is retried, unless something was just written: many requests may wait for the same reason.
+// printWaiting prints the reason why a request is being retried. It prints nothing if a message was written recently,
+// because many requests may be waiting for the same reason.
 func (n *progressWriter) printWaiting(reason string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

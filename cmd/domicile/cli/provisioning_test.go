@@ -182,7 +182,7 @@ func TestSyncLog(t *testing.T) {
 	}
 	var replayed api.ScimRehearsal
 	s.runJSON(&replayed, "sync-log", "replay", "acme", rows[0].ID)
-	if replayed.Status != http.StatusCreated { // the identity provider's user would take the place of somebody who has not come
+	if replayed.Status != http.StatusCreated { // the SCIM user would take over the invited user, who has never signed in
 		t.Fatalf("replayed %+v", replayed)
 	}
 	s.expectError(1, "no row", "sync-log", "replay", "acme", "x")

@@ -33,7 +33,7 @@ func newOrgRestoreCommand(t *target) *cobra.Command {
 		if err := confirmRecovery(cmd, t, &plan, yes); err != nil {
 			return err
 		}
-		body["backup"] = plan.Backup.Name // a time may select another backup by now
+		body["backup"] = plan.Backup.Name // pin the backup, because a time could select a different one by now
 		for total := (api.Recovered{}); ; {
 			result, err := sendRecovery(t, cmd, o, args, body)
 			if err != nil {
@@ -62,8 +62,9 @@ func newOrgRestoreCommand(t *target) *cobra.Command {
 	return cmd
 }
 
-// mergeRecovery adds the response of one request to those before it. Each request lists again what it cannot take, except for the names that
-// a deleted organization has lost.
+// mergeRecovery adds the result of one restore request to the total of the earlier requests. Every response repeats the
+// steps that cannot be applied, so those are dropped from the total. The exception is the steps for names that a
+// deleted organization could not get back, which are reported only once.
 func mergeRecovery(total, result api.Recovered) api.Recovered {
 	earlier := slices.DeleteFunc(total.Steps, func(s api.RecoveryStep) bool {
 		return s.Outcome != "done" && (s.Part != "settings" || s.Change != "returns")
@@ -72,7 +73,7 @@ func mergeRecovery(total, result api.Recovered) api.Recovered {
 	for _, step := range earlier {
 		seen[step.ID] = true
 	}
-	later := slices.DeleteFunc(result.Steps, func(s api.RecoveryStep) bool { return s.Part == "" && seen[s.ID] }) // an id of --also
+	later := slices.DeleteFunc(result.Steps, func(s api.RecoveryStep) bool { return s.Part == "" && seen[s.ID] }) // an --also ID that an earlier request already handled
 	result.Steps, result.Done, result.Gain, result.Lose = append(earlier, later...), total.Done+result.Done, total.Gain+result.Gain, total.Lose+result.Lose
 	result.Undo, result.Doubts = cmp.Or(total.Undo, result.Undo), append(total.Doubts, result.Doubts...)
 	result.UndoAlso = slices.Compact(slices.Sorted(slices.Values(slices.Concat(total.UndoAlso, result.UndoAlso))))
@@ -87,18 +88,20 @@ func undoCommand(organization string, r *api.Recovered) string {
 	return strings.Join(args, " ")
 }
 
-// backupRetryTimeout is how long a region may take to read a backup. Until then it asks the client to retry.
+// backupRetryTimeout is how long the client waits for a region to read a backup. While the region is reading, it
+// responds with Retry-After.
 const backupRetryTimeout = 10 * time.Minute
 
-// enableBackupRetries makes a client wait while the region is busy with a backup, but not for a backup location that has failed.
+// enableBackupRetries makes the client retry while the region is busy with a backup, but not when the backup location
+// has failed.
 func (c *client) enableBackupRetries() {
 	c.retryTimeout, c.maxRetryAfter = backupRetryTimeout, api.BackupLocationRetry
 }
 
-// sendRecovery runs one request of a recovery, or previews it.
+// sendRecovery sends one request that restores an organization or previews the restore.
 func sendRecovery(t *target, cmd *cobra.Command, o api.Operation[api.Recovery, api.Recovered], args []string, in any) (result api.Recovered, err error) {
 	c, path, err := t.resolvePath(cmd, o.Spec, args)
-	if name, ok := errors.AsType[organizationNotFoundError](err); ok { // the backup knows it
+	if name, ok := errors.AsType[organizationNotFoundError](err); ok { // a deleted organization may still be in the backup
 		c, err = t.client()
 		path = strings.Replace(o.Path, ":id", url.PathEscape(string(name)), 1)
 	}
@@ -111,7 +114,7 @@ func sendRecovery(t *target, cmd *cobra.Command, o api.Operation[api.Recovery, a
 	return result, err
 }
 
-// confirmRecovery shows the plan and asks for confirmation.
+// confirmRecovery prints the plan and asks for confirmation, unless yes is set.
 func confirmRecovery(cmd *cobra.Command, t *target, plan *api.Recovered, yes bool) error {
 	switch {
 	case yes:
@@ -125,7 +128,7 @@ func confirmRecovery(cmd *cobra.Command, t *target, plan *api.Recovered, yes boo
 	return promptYesNo(cmd, fmt.Sprintf("Take these %d steps?", plan.Done+plan.Left))
 }
 
-// printRecovery shows the steps, and says what they mean for people.
+// printRecovery prints the steps of a restore and the number of users who gain or lose access.
 func (t *target) printRecovery(cmd *cobra.Command, r *api.Recovered, doneLabel string) error {
 	if err := t.print(cmd.OutOrStdout(), r, recoveryTable(r, doneLabel)); err != nil {
 		return err
@@ -143,7 +146,7 @@ func (t *target) printRecovery(cmd *cobra.Command, r *api.Recovered, doneLabel s
 	return nil
 }
 
-// checkRecoveryComplete returns an error if a step of the recovery was refused.
+// checkRecoveryComplete returns an error if any step of the restore was rejected.
 func checkRecoveryComplete(r *api.Recovered) error {
 	rejected := 0
 	for _, step := range r.Steps {
@@ -157,7 +160,8 @@ func checkRecoveryComplete(r *api.Recovered) error {
 	return fmt.Errorf("steps that were refused: %d; see above", rejected)
 }
 
-// recoveryTable has a row for each field that a step changes. done is the label for steps that were taken, or would be.
+// recoveryTable returns a table with one row for each field that a step changes. doneLabel is the outcome shown for
+// steps that were applied, or would be.
 func recoveryTable(r *api.Recovered, doneLabel string) table {
 	tbl := table{
 		headers:   []string{"PART", "CHANGE", "NAME", "ID", "OUTCOME", "FIELD", "CURRENT", "NEW"},

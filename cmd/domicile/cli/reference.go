@@ -9,7 +9,7 @@ import (
 	"domicile/internal/api"
 )
 
-// newSetReferenceCommand makes the command for a "user" or a "team".
+// newSetReferenceCommand returns the set-reference-id command for kind, which is "user" or "team".
 func newSetReferenceCommand(t *target, kind, example string) *cobra.Command {
 	return &cobra.Command{
 		Use: "set-reference-id ORGANIZATION " + argPlaceholder(kind) + " REFERENCE-ID", Args: ValidateArgs(cobra.ExactArgs(3)),

@@ -79,7 +79,7 @@ func newRestoreCommand() *cobra.Command {
 }
 
 func restoreFile(cmd *cobra.Command, cfg config.Config, path string) (backupReport, error) {
-	if backup.IsCopy(path) { // It would give a region without its other organizations, keys and settings.
+	if backup.IsCopy(path) { // The restored region would lack its other organizations, keys and settings.
 		return backupReport{}, fmt.Errorf("%s is the copy of one deleted organization, not a backup of the region; use domicile org restore", path)
 	}
 	f, err := os.Open(path)
@@ -98,7 +98,8 @@ func restoreFile(cmd *cobra.Command, cfg config.Config, path string) (backupRepo
 	return newBackupReport(path, info.Size(), summary), nil
 }
 
-// restoreFromLocation restores a backup in the configured location. It never asks, so that a job can run it.
+// restoreFromLocation restores a backup from the configured backup location. It never prompts, so that it can run in an
+// unattended job.
 func restoreFromLocation(cmd *cobra.Command, cfg config.Config, selector string) (report backupReport, err error) {
 	var l backupLocation
 	if l.store, l.keyring, err = node.OpenBackups(cmd.Context(), cfg); err != nil {
@@ -121,7 +122,8 @@ func restoreFromLocation(cmd *cobra.Command, cfg config.Config, selector string)
 	return report, err
 }
 
-// restoreData shows what the directory holds and what may be missing, and continues after a confirmation.
+// restoreData restores the region from a node's data directory. It first prints what the directory contains and what
+// may be lost, and asks for confirmation.
 func restoreData(cmd *cobra.Command, cfg config.Config, dir string, yes bool) (ledgerReport, error) {
 	confirmRestore := func(found storage.BackupSummary) error {
 		fmt.Fprintf(cmd.ErrOrStderr(), "%s holds region %s up to change %d of %s: %d organizations, %d users.\n"+

@@ -13,8 +13,8 @@ import (
 	"domicile/internal/pause"
 )
 
-// claimGuard refuses a restore on Kubernetes while stopped nodes still have their volumes. The chart's own check is not enough,
-// because a rollback creates the Job again without rendering the chart.
+// claimGuard blocks a restore on Kubernetes while stopped nodes still have their volumes. The chart's own check is not
+// enough, because a rollback recreates the Job without rendering the chart.
 type claimGuard struct {
 	claims  []string
 	account string
@@ -60,7 +60,8 @@ func (g *claimGuard) check(ctx context.Context) error {
 	return nil
 }
 
-// claimExists retries until ctx ends, because the Job's permissions are new and take a moment to apply.
+// claimExists reports whether a volume claim exists. It retries errors until ctx is done, because the Job's permissions
+// are new and take some time to apply.
 func claimExists(ctx context.Context, k *kubernetesClient, name string) (bool, error) {
 	var lastErr error
 	for {

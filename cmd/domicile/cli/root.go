@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// New returns the binary's command: the commands of this package and those given.
+// New returns the root command, with this package's commands and any others as subcommands.
 func New(version string, others ...*cobra.Command) *cobra.Command {
 	root := NewParentCommand("domicile", "Directory sync (SCIM 2.0) and enterprise sign-in (OpenID Connect) in regions that never share data",
 		newOrgCommand(), newMoveCommand(), newImportCommand(),

@@ -49,7 +49,7 @@ func newSchemaPutCommand(t *target) *cobra.Command {
 func readDocument(file string, stdin io.Reader) (map[string]any, error) {
 	raw, err := textfile.ReadFileOrStdin(file, stdin)
 	if err != nil {
-		return nil, err // names the file
+		return nil, err // err already includes the file name
 	}
 	if err := textfile.CheckJSON(raw); err != nil {
 		return nil, fmt.Errorf("%s %w", file, err)

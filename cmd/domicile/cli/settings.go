@@ -12,7 +12,7 @@ import (
 	"domicile/internal/api"
 )
 
-// parsePlan reads NAME=sign-in+scim.
+// parsePlan parses a plan in the form NAME=sign-in+scim.
 func parsePlan(text string) (api.Plan, error) {
 	name, features, ok := strings.Cut(text, "=")
 	p := api.Plan{Name: name}
@@ -33,7 +33,7 @@ func parsePlan(text string) (api.Plan, error) {
 	return p, nil
 }
 
-// settingsRows shows the plans in the format of parsePlan, and the SCIM rate limit.
+// settingsRows returns table rows for the plans, in the format of parsePlan, and for the SCIM rate limit.
 func settingsRows(s *api.Settings) [][]string {
 	var plans []string
 	for _, p := range s.Plans {
@@ -78,7 +78,7 @@ func newSettingsSetCommand(n resource[api.Settings]) *cobra.Command {
 		}
 		if cmd.Flags().Changed("plan") {
 			all := []api.Plan{}
-			for _, text := range slices.DeleteFunc(plans, func(plan string) bool { return plan == "" }) { // --plan= takes all away
+			for _, text := range slices.DeleteFunc(plans, func(plan string) bool { return plan == "" }) { // an empty --plan= removes all plans
 				p, err := parsePlan(text)
 				if err != nil {
 					return err

@@ -13,7 +13,7 @@ import (
 	"domicile/internal/egress/dnstest"
 )
 
-// collapseSpaces makes one space of each run of them.
+// collapseSpaces replaces each run of white space with a single space, and trims both ends.
 func collapseSpaces(out string) string { return strings.Join(strings.Fields(out), " ") }
 
 func TestConnectionRequest(t *testing.T) {
@@ -51,7 +51,7 @@ func TestConnectionRequest(t *testing.T) {
 		t.Fatalf("checked\n%s", out)
 	}
 
-	// Another request for the connection begins with what is in force.
+	// A second request for the same connection starts from the active settings.
 	var next api.ConnectionRequest
 	s.runJSON(&next, "request", "create", "acme", "--connection", created.Connection, "--just-in-time", "--break-glass", "it@corp.example,ops@corp.example")
 	if next.Connection != created.Connection || next.ClientSecret != "kept" || next.MaxAge != 3600 || len(next.Scopes) != 1 || !next.Phone.MayChange ||

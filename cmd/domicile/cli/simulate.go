@@ -17,10 +17,10 @@ import (
 	"domicile/scim/simulate"
 )
 
-// maxPrintedDifferences is how many a table lists; JSON has all.
+// maxPrintedDifferences limits the number of differences in text output. JSON output includes all of them.
 const maxPrintedDifferences = 20
 
-// simulateFlags are the flags of the command.
+// simulateFlags holds the flags of "domicile simulate".
 type simulateFlags struct {
 	base, token, tokenFile string
 	users, groups, cycles  int
@@ -105,7 +105,7 @@ func (f *simulateFlags) run(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
-// buildConfig checks what can be checked before anything is sent.
+// buildConfig validates the flags and arguments before any request is sent, and returns the simulator's configuration.
 func (f *simulateFlags) buildConfig(stdin io.Reader, args []string) (simulate.Config, error) {
 	if len(args) == 0 {
 		return simulate.Config{}, Usagef("say which identity provider; domicile simulate --list tells which there are")
@@ -139,7 +139,7 @@ func (f *simulateFlags) buildConfig(stdin io.Reader, args []string) (simulate.Co
 	}, nil
 }
 
-// dialectEntry is a dialect in lists.
+// dialectEntry is one dialect in the JSON output of "simulate --list".
 type dialectEntry struct {
 	Name   string `json:"name"`
 	Title  string `json:"title"`
@@ -160,7 +160,7 @@ func listDialects(w io.Writer, out *Output) error {
 	return out.print(w, entries, s)
 }
 
-// wrapText breaks a text at blanks.
+// wrapText splits text at white space into lines of at most width bytes. A longer word gets a line of its own.
 func wrapText(text string, width int) []string {
 	lines := []string{""}
 	for _, word := range strings.Fields(text) {
@@ -199,7 +199,7 @@ func reportTable(r *simulate.Report) table {
 	return s
 }
 
-// formatShortDuration rounds a time to three digits or so.
+// formatShortDuration formats d rounded to about three significant digits.
 func formatShortDuration(d time.Duration) string {
 	unit := time.Microsecond
 	for unit*1000 < d {
@@ -208,7 +208,8 @@ func formatShortDuration(d time.Duration) string {
 	return d.Round(unit).String()
 }
 
-// printVerdict is the last line of the table; in JSON it is a field.
+// printVerdict prints the differences and the overall result below the table. It prints nothing for JSON output, where
+// the report already contains both.
 func (f *simulateFlags) printVerdict(w io.Writer, r *simulate.Report) error {
 	if f.output.IsJSON() {
 		return nil
@@ -235,7 +236,8 @@ func (f *simulateFlags) printVerdict(w io.Writer, r *simulate.Report) error {
 	return f.output.printMessage(w, "\n"+strings.Join(lines, "\n"))
 }
 
-// phasePrinter prints one line for each phase. On a terminal the line is updated during the phase; elsewhere it is printed at its end.
+// phasePrinter prints one line for each phase of a simulation. On a terminal, the line is updated while the phase runs.
+// Otherwise it is printed when the phase ends.
 type phasePrinter struct {
 	out     io.Writer
 	rewrite bool

@@ -9,13 +9,14 @@ import (
 	"domicile/internal/api"
 )
 
-// memberships holds the groups and teams of each user. Lists omit them, and a request for each of 100,000 people would take too long.
+// memberships holds the groups and teams of each user, and the members of each group. The API's lists omit them, and
+// one request per user would take too long for 100,000 users.
 type memberships struct {
 	users  map[string]*userMemberships
 	groups map[string]*groupWithMembers
 }
 
-// userMemberships are a user's groups and teams, which lists omit.
+// userMemberships holds the fields that the user list omits: a user's groups, teams and phone number.
 type userMemberships struct {
 	Phone     string            `json:"phone,omitempty"`
 	Confirmed bool              `json:"phone_confirmed,omitempty"`
@@ -25,26 +26,26 @@ type userMemberships struct {
 	ref memberRef
 }
 
-// groupWithMembers is a group, and who is in it.
+// groupWithMembers is a group and its direct members.
 type groupWithMembers struct {
 	memberRef
 	members []*memberRef
 }
 
-// groupMembersPage is a group's members, which lists omit.
+// groupMembersPage is one page of a group's members, which the group list omits.
 type groupMembersPage struct {
 	Members []*memberRef `json:"members"`
 	api.NextPage
 }
 
-// memberRef is a user or a group.
+// memberRef identifies a user or a group.
 type memberRef struct {
 	ID          string `json:"id"`
 	UserName    string `json:"user_name,omitempty"`
 	DisplayName string `json:"display_name,omitempty"`
 }
 
-// fetchMemberships reads the snapshot of an organization's feed, which has all memberships.
+// fetchMemberships reads all memberships of an organization from the snapshot of its event feed.
 func (c *client) fetchMemberships(ctx context.Context, organization string) (memberships, error) {
 	m := memberships{make(map[string]*userMemberships), make(map[string]*groupWithMembers)}
 	body, err := c.open(ctx, operationPath(organization, api.Do.GetSnapshot.Spec, ""))
@@ -52,7 +53,7 @@ func (c *client) fetchMemberships(ctx context.Context, organization string) (mem
 		return m, err
 	}
 	defer body.Close()
-	teams := make(map[string]*api.UserInTeam) // shared by all members with the same role
+	teams := make(map[string]*api.UserInTeam) // one value per team and role, shared by all such members
 	for events := json.NewDecoder(body); ; {
 		var event api.Event
 		if err := events.Decode(&event); err != nil {
@@ -79,7 +80,7 @@ func (c *client) fetchMemberships(ctx context.Context, organization string) (mem
 	}
 }
 
-// addMember puts a user, or a group, into a group.
+// addMember adds the user or group with the ID member to group.
 func (m *memberships) addMember(group *groupWithMembers, member string) {
 	if user, ok := m.users[member]; ok {
 		user.Groups = append(user.Groups, &group.memberRef)
@@ -89,10 +90,10 @@ func (m *memberships) addMember(group *groupWithMembers, member string) {
 	}
 }
 
-// membersPage returns a page of a group's members, in the format of the API's lists.
+// membersPage returns one page of a group's members, in the format of the API's lists.
 func (m *memberships) membersPage(group, page string) groupMembersPage {
 	g, ok := m.groups[group]
-	if !ok { // it was not there yet
+	if !ok { // the group was created after the snapshot
 		return groupMembersPage{Members: []*memberRef{}}
 	}
 	first, _ := strconv.Atoi(page)

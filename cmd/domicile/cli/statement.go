@@ -67,7 +67,7 @@ func newAuditVerifyCommand(t *target) *cobra.Command {
 	return cmd
 }
 
-// newDownloadCommand is a command that writes the answer of an operation to a file.
+// newDownloadCommand returns a command that writes the response of an operation to a file.
 func newDownloadCommand(t *target, verb string, o api.Spec, short string) *cobra.Command {
 	var out string
 	cmd := newOperationCommand(verb, o, short, func(cmd *cobra.Command, args []string, _ any) error {
@@ -90,10 +90,10 @@ func newDownloadCommand(t *target, verb string, o api.Spec, short string) *cobra
 	return cmd
 }
 
-// maxStatementSize is above the largest audit log.
+// maxStatementSize is the maximum size of a signed file in bytes. It is larger than any audit log export.
 const maxStatementSize = 1 << 30
 
-// newVerifyCommand is a command that checks a signed file against a region's CA.
+// newVerifyCommand returns a command that verifies a signed file against a region's CA.
 func newVerifyCommand(short string, run func(cmd *cobra.Command, ca, file string) error) *cobra.Command {
 	cmd := &cobra.Command{Use: "verify FILE", Short: short, Args: ValidateArgs(cobra.ExactArgs(1))}
 	ca := cmd.Flags().String("ca", "ca.pem", "the region's CA `file`, which the operator gives you")
@@ -101,7 +101,8 @@ func newVerifyCommand(short string, run func(cmd *cobra.Command, ca, file string
 	return cmd
 }
 
-// readStatement reads a file that a node has signed. caFlag is the flag that names the CA file for it.
+// readStatement reads a file that a node has signed, and verifies it against the CA file ca. caFlag is the name of the
+// flag that sets ca, for use in error messages.
 func readStatement(cmd *cobra.Command, caFlag, ca, file string) (s seal.Statement, err error) {
 	authorities, err := seal.LoadAuthorities(ca)
 	if err != nil {
@@ -132,7 +133,8 @@ func readStatement(cmd *cobra.Command, caFlag, ca, file string) (s seal.Statemen
 	return s, fmt.Errorf("%s: %w", file, err)
 }
 
-// describeFirstChange says where the hashes of an audit log show a change. It returns "" for other texts.
+// describeFirstChange returns a suffix for an error message that uses the hash chains to locate the first change in an
+// audit log export. It returns "" if data is not such an export.
 func describeFirstChange(data []byte) string {
 	switch _, err := auditfile.Verify(data); {
 	case errors.Is(err, auditfile.ErrNotAnExport):

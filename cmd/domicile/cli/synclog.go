@@ -51,7 +51,8 @@ func newSyncLogTryCommand(n resource[api.ScimRehearsal]) *cobra.Command {
 	return cmd
 }
 
-// dryRunRows shows what a request would do to each user and group, and its response.
+// dryRunRows returns table rows for the effect that a SCIM request would have on each user and group, and for its
+// response.
 func dryRunRows(r *api.ScimRehearsal) [][]string {
 	var rows [][]string
 	for _, e := range r.Effects {

@@ -12,7 +12,8 @@ import (
 	"domicile/internal/api"
 )
 
-// listTable formats a list as a table. Each column is a header and a field of T, or only a header if its cells are computed.
+// listTable formats a list as a table. columns is a comma-separated list in which each entry is a header followed by
+// the JSON path of a field of T. An entry with only a header takes its cells from computed.
 func listTable[T any](rows []T, columns string, computed map[string]func(*T) string, emptyText string) table {
 	t := table{emptyText: emptyText}
 	fields := api.FieldsOf(reflect.TypeFor[T](), expandAll)
@@ -28,7 +29,7 @@ func listTable[T any](rows []T, columns string, computed map[string]func(*T) str
 		t.headers = append(t.headers, strings.Join(parts[:last], " "))
 		formatters = append(formatters, func(row *T) string {
 			text := formatCell(fieldValue(reflect.ValueOf(row).Elem(), &fields[i]), &fields[i])
-			if fields[i].Type.Kind() == reflect.Slice { // one word, for programs that split rows at spaces
+			if fields[i].Type.Kind() == reflect.Slice { // omit spaces, for scripts that split rows on white space
 				text = strings.ReplaceAll(text, ", ", ",")
 			}
 			return text
@@ -44,7 +45,8 @@ func listTable[T any](rows []T, columns string, computed map[string]func(*T) str
 	return t
 }
 
-// detailTable formats one resource: a row for each field that has a value, and one for each item of a list of objects.
+// detailTable formats one resource as a table, with a row for each field that has a value. A list of objects gets one
+// row per item.
 func detailTable(v any) table {
 	var t table
 	root := reflect.Indirect(reflect.ValueOf(v))
@@ -66,7 +68,7 @@ func detailTable(v any) table {
 	return t
 }
 
-// moveToTop puts the rows with these labels first.
+// moveToTop moves the rows with the given labels to the top of the table, in the order of labels.
 func (t *table) moveToTop(labels []string) {
 	rank := func(row []string) int {
 		if i := slices.Index(labels, row[0]); i >= 0 {
@@ -77,25 +79,25 @@ func (t *table) moveToTop(labels []string) {
 	slices.SortStableFunc(t.rows, func(a, b []string) int { return cmp.Compare(rank(a), rank(b)) })
 }
 
-// fieldValue returns the value of a field, or none if an enclosing object is missing.
+// fieldValue returns the value of a field, or the zero Value if an enclosing struct pointer is nil.
 func fieldValue(v reflect.Value, f *api.Field) reflect.Value {
 	value, _ := v.FieldByIndexErr(f.Index)
 	return value
 }
 
-// formatCell formats a value for a table. An empty value gets the placeholder from its tag.
+// formatCell formats a value for a table cell. An empty value is replaced with the field's "none" tag, or with a dash.
 func formatCell(v reflect.Value, f *api.Field) string {
 	return cmp.Or(formatValue(v, f), f.Tag.Get("none"), "-")
 }
 
-// formatValue formats a value for people; "" if it is empty.
+// formatValue formats a value as human-readable text. It returns "" if the value is empty.
 func formatValue(v reflect.Value, f *api.Field) string {
 	if !v.IsValid() || v.Kind() == reflect.Pointer && v.IsNil() {
 		return ""
 	}
 	switch value := reflect.Indirect(v).Interface().(type) {
 	case time.Time:
-		if f.Path == "at" { // a log row, which people compare with other logs
+		if f.Path == "at" { // log timestamps use RFC 3339, so that they can be compared with other logs
 			return value.UTC().Format(time.RFC3339)
 		}
 		return formatTime(value)
@@ -120,7 +122,7 @@ func formatValue(v reflect.Value, f *api.Field) string {
 	switch v = reflect.Indirect(v); v.Kind() {
 	case reflect.Struct:
 		return strings.Join(formatStructFields(v), ", ")
-	case reflect.String: // a secret is shown when the API returns it, which is once
+	case reflect.String: // includes secrets, which the API returns only once
 		return v.String()
 	case reflect.Slice:
 		if kind := v.Type().Elem().Kind(); kind == reflect.Struct || kind == reflect.Map {
@@ -132,7 +134,8 @@ func formatValue(v reflect.Value, f *api.Field) string {
 	}
 }
 
-// formatStructFields formats an object in one cell: the values of its fields, and the names of those that are true.
+// formatStructFields formats the non-zero fields of a struct for display in one cell. A boolean field is represented by
+// its label.
 func formatStructFields(v reflect.Value) []string {
 	var parts []string
 	for _, field := range api.FieldsOf(v.Type(), expandAll) {

@@ -34,7 +34,7 @@ func newTeamCommand() *cobra.Command {
 		newListCommand(members, "members", do.ListTeamMembers, ""), add, newTeamRemoveCommand(t), newSetReferenceCommand(t, "team", "Payments"))
 }
 
-// resolveTeam finds a team by its id or its name.
+// resolveTeam resolves a team ID or name to the team's ID.
 func resolveTeam(ctx context.Context, c *client, path, name string) (string, error) {
 	err := c.call(ctx, http.MethodGet, path+"/"+url.PathEscape(name), nil, nil)
 	if errorStatus(err) != http.StatusNotFound {
@@ -51,7 +51,7 @@ func resolveTeam(ctx context.Context, c *client, path, name string) (string, err
 	return requireSingleMatch(found, name, func(t api.Team) (id, label string) { return t.ID, t.Source })
 }
 
-// equalNames reports whether two names are equal, ignoring letter case and invisible spaces.
+// equalNames reports whether two names are equal, ignoring case and invisible white space.
 func equalNames(a, b string) bool {
 	a, _ = text.ParseName(a)
 	b, _ = text.ParseName(b)

@@ -9,24 +9,25 @@ import (
 	"domicile/text"
 )
 
-// stringsValue is the value of a flag for a text or a list of texts, normalized as the API does it. Invalid input stays as it was typed: the API
-// refuses it with the reason, together with all other errors.
+// stringsValue is a flag value for a string or a list of strings, which it normalizes in the same way as the API.
+// Invalid input is kept as typed, so that the API can reject it and report the reason together with all other errors.
 type stringsValue struct {
 	values   *[]string
 	isList   bool
-	kindName string // of the kind
+	kindName string
 	kind     text.Kind
-	allowed  []string // the allowed values; none: any text of the kind
+	allowed  []string // if empty, any string of the kind is allowed
 }
 
-// StringsVar adds a flag that takes texts of a kind of package text; it may be repeated.
+// StringsVar defines a repeatable flag whose values are normalized and stored in p. kind is the name of a kind in
+// package text.
 func StringsVar(flags *pflag.FlagSet, p *[]string, name, kind, usage string) {
 	value := &stringsValue{values: p, isList: true, kindName: kind}
 	value.kind, _ = text.KindOf(kind)
 	flags.Var(value, name, usage)
 }
 
-// newStringsValue returns the value of a flag for a field of the API.
+// newStringsValue returns a flag value for an API field, using the kind and allowed values from the field's tags.
 func newStringsValue(f *api.Field, isList bool) *stringsValue {
 	value := &stringsValue{values: new([]string), isList: isList, kindName: f.Rules["text"]}
 	value.kind, _ = text.KindOf(value.kindName)
@@ -36,7 +37,7 @@ func newStringsValue(f *api.Field, isList bool) *stringsValue {
 	return value
 }
 
-// Set implements pflag.Value. An empty text clears a list.
+// Set implements pflag.Value. An empty string adds nothing to a list, so passing only an empty string clears the field.
 func (t *stringsValue) Set(s string) error {
 	if !t.isList {
 		*t.values = []string{s}

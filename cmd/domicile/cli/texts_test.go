@@ -12,7 +12,7 @@ import (
 	"domicile/text/texttest"
 )
 
-// forEachFlag visits the flags of all commands.
+// forEachFlag calls visit for every flag of cmd and its subcommands.
 func forEachFlag(cmd *cobra.Command, visit func(command string, f *pflag.Flag)) {
 	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) { visit(cmd.CommandPath(), f) })
 	for _, sub := range cmd.Commands() {
@@ -20,8 +20,8 @@ func forEachFlag(cmd *cobra.Command, visit func(command string, f *pflag.Flag)) 
 	}
 }
 
-// TestFlags_normalizeTextInput checks every flag for a text of the API: valid input is normalized, and invalid input is left for the
-// API to refuse with the reason.
+// Every flag that takes a typed API string must normalize valid input. Invalid input is passed on unchanged, so that
+// the API can reject it with a reason.
 func TestFlags_normalizeTextInput(t *testing.T) {
 	flags, choices, times := 0, 0, 0
 	forEachFlag(New("test"), func(command string, f *pflag.Flag) {
@@ -69,7 +69,7 @@ func TestFlags_normalizeTextInput(t *testing.T) {
 	}
 }
 
-// TestArguments_normalizePastedText: arguments may be pasted, too.
+// Arguments are normalized like flags, since they may be pasted from elsewhere.
 func TestArguments_normalizePastedText(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "rep", "--name", "Rep", "--domain", "https://Rep.example/, @bücher.example", "--root-email", "Root <root@rep.example>")
@@ -99,7 +99,8 @@ func TestArguments_normalizePastedText(t *testing.T) {
 	s.expectError(1, `"hopper" is not a domain name: write it like`, "org", "create", "bad", "--domain", "hopper")
 }
 
-// TestKey_needsOrganizationsReadToUseSlug: a key that cannot look an organization up says so, and works with the id.
+// If an API key cannot look up organizations by slug, the error names the missing permission, and the organization ID
+// still works.
 func TestKey_needsOrganizationsReadToUseSlug(t *testing.T) {
 	s := newShell(t)
 	var org api.Organization

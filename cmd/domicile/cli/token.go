@@ -17,7 +17,7 @@ func newTokenCommand() *cobra.Command {
 		newActionCommand(t, "revoke", do.RevokeScimToken, "Refuse a token from now on", "Token %s is revoked."))
 }
 
-// withDefaultName gives a SCIM credential a default name.
+// withDefaultName makes "SCIM" the default for the --name flag of a command that creates a SCIM credential.
 func withDefaultName(cmd *cobra.Command) *cobra.Command {
 	run := cmd.RunE
 	cmd.Flag("name").DefValue = "SCIM"

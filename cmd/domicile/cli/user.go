@@ -32,7 +32,7 @@ func newUserCommand() *cobra.Command {
 		newGiveRoleCommand(t), newTakeRoleCommand(t), newUserExportCommand(t), newUserAttributesCommand(t), newSetReferenceCommand(t, "user", "ada@acme.example"))
 }
 
-// userGroupsRow names the groups that a user is in.
+// userGroupsRow returns a table row with the names of a user's groups.
 func userGroupsRow(u *api.UserWithGroups) [][]string {
 	var names []string
 	for _, g := range u.Groups {
@@ -41,7 +41,7 @@ func userGroupsRow(u *api.UserWithGroups) [][]string {
 	return [][]string{{"groups", orDash(strings.Join(names, ", "))}}
 }
 
-// userPlaceholder is the name of a user argument in usage texts.
+// userPlaceholder is the placeholder for a user argument in usage lines.
 const userPlaceholder = "ID|NAME|EMAIL"
 
 func newUserInviteCommand(n resource[api.UserWithGroups]) *cobra.Command {
@@ -108,7 +108,7 @@ func newUserRenameCommand(t *target) *cobra.Command {
 	return cmd
 }
 
-// renameTable shows a plan of new user names, or what was done.
+// renameTable returns a table of the planned or completed renames, and of any conflicts.
 func renameTable(r *api.UserRenamingResult) table {
 	t := table{headers: []string{"USER", "FROM", "TO", "COLLIDES WITH"}, emptyText: "Every user has the address as name already."}
 	for _, step := range r.Renames {

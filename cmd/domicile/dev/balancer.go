@@ -17,11 +17,12 @@ import (
 	"domicile/test/region"
 )
 
-// maxReplay is the largest request body that is kept so that the request can go to another node, in bytes.
+// maxReplay is the size in bytes of the largest request body that is buffered so that the request can be retried on
+// another node.
 const maxReplay = 16 << 20
 
-// balancer sends each request to the next ready node of a region. It retries on the next node if the connection was refused, or if a
-// node died during a read.
+// balancer distributes requests round-robin over the ready nodes of a region. It retries on the next node if it cannot
+// connect, or if a GET or HEAD request fails.
 type balancer struct {
 	targets   []*target
 	next      atomic.Uint64
@@ -46,13 +47,13 @@ func newBalancer(nodes []*region.Node) *balancer {
 	return b
 }
 
-// handler serves the region.
+// handler returns a reverse proxy that forwards requests through b.
 func (b *balancer) handler(logger *slog.Logger) http.Handler {
 	return &httputil.ReverseProxy{
 		Rewrite: func(r *httputil.ProxyRequest) {
 			r.Out.URL.Scheme, r.Out.URL.Host = "http", "region"
 			r.Out.Host = r.In.Host
-			r.Out.URL.RawQuery = r.In.URL.RawQuery // unchanged: the node reports any errors in it
+			r.Out.URL.RawQuery = r.In.URL.RawQuery // pass the query unchanged, so that the node reports any errors in it
 			r.SetXForwarded()
 		},
 		Transport:     b,
@@ -67,7 +68,7 @@ func (b *balancer) handler(logger *slog.Logger) http.Handler {
 	}
 }
 
-// RoundTrip implements http.RoundTripper: it tries every node once, ready ones first.
+// RoundTrip implements http.RoundTripper. It tries each node at most once, starting with the ready ones.
 func (b *balancer) RoundTrip(r *http.Request) (*http.Response, error) {
 	var body []byte
 	if r.Body != nil {
@@ -107,7 +108,7 @@ func (b *balancer) send(r *http.Request, t *target) (*http.Response, error) {
 	return b.transport.RoundTrip(r)
 }
 
-// nextTargets lists the targets for one request: the ready ones in turn, then the others.
+// nextTargets returns the targets to try for one request: the ready ones in round-robin order, followed by the others.
 func (b *balancer) nextTargets() []*target {
 	turn := int(b.next.Add(1) % uint64(len(b.targets)))
 	var ready, others []*target
@@ -127,7 +128,7 @@ func isDialError(err error) bool {
 	return errors.Is(err, syscall.ECONNREFUSED) || errors.As(err, &op) && op.Op == "dial"
 }
 
-// watch keeps the targets' readiness until ctx ends.
+// watch polls the readiness of the targets until ctx is canceled.
 func (b *balancer) watch(ctx context.Context) {
 	tick := time.NewTicker(100 * time.Millisecond)
 	defer tick.Stop()

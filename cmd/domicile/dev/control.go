@@ -18,13 +18,13 @@ import (
 	"domicile/test/region"
 )
 
-// The running dev command listens on a socket in its directory, so that another terminal can tell it what to do.
+// controlSocket returns the path of the socket on which a running dev command accepts commands from other terminals.
 func controlSocket(dir string) string { return filepath.Join(dir, "control.sock") }
 
 // maxSocketPath is the kernel's limit for the path of a socket, without the trailing zero byte.
 const maxSocketPath = len(syscall.RawSockaddrUnix{}.Path) - 1
 
-// actions are what `domicile dev ACTION NODE` may ask for.
+// actions maps each ACTION of "domicile dev ACTION NODE" to its implementation.
 var actions = map[string]func(*region.Node) error{
 	"restart": func(n *region.Node) error { return errors.Join(stopIfRunning(n, n.Stop), n.Start()) },
 	"stop":    func(n *region.Node) error { return stopIfRunning(n, n.Stop) },
@@ -33,7 +33,7 @@ var actions = map[string]func(*region.Node) error{
 	"resume":  func(n *region.Node) error { return n.Signal(syscall.SIGCONT) },
 }
 
-// stopIfRunning ends a node, unless it has ended already.
+// stopIfRunning calls stop unless the node has already exited.
 func stopIfRunning(n *region.Node, stop func() error) error {
 	if n.PID() == 0 {
 		return nil
@@ -41,12 +41,12 @@ func stopIfRunning(n *region.Node, stop func() error) error {
 	return stop()
 }
 
-// Control asks the dev command that runs on dir to restart, stop, kill, pause or resume a node.
+// Control tells the dev command that is running in dir to restart, stop, kill, pause or resume a node.
 func Control(ctx context.Context, dir, action, node string) error {
 	return sendControlRequest(ctx, dir, http.MethodPost, action, node, "")
 }
 
-// sendControlRequest sends a request to the dev command that runs on dir.
+// sendControlRequest sends a request to the dev command that is running in dir.
 func sendControlRequest(ctx context.Context, dir, method, action, name, body string) error {
 	client := &http.Client{Transport: &http.Transport{
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
@@ -72,7 +72,7 @@ func sendControlRequest(ctx context.Context, dir, method, action, name, body str
 	return nil
 }
 
-// listenControl opens the socket; a socket that another running dev command holds is an error.
+// listenControl opens the control socket. It returns an error if another dev command is listening on it.
 func listenControl(dir string) (net.Listener, error) {
 	path := controlSocket(dir)
 	if conn, err := net.Dial("unix", path); err == nil {
@@ -89,7 +89,7 @@ func listenControl(dir string) (net.Listener, error) {
 	return listener, os.Chmod(path, 0o600)
 }
 
-// controlHandler runs actions, and brings dev.json up to date after each.
+// controlHandler returns the handler for the control socket. It updates dev.json after each action on a node.
 func (in *installation) controlHandler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("PUT /dns/{name}", in.handlePutDNS)
@@ -112,7 +112,8 @@ func (in *installation) controlHandler() http.Handler {
 	return mux
 }
 
-// allowRejoin allows a removed node to join its region again if its data directory was emptied, as an operator would with member allow.
+// allowRejoin lets a removed node join its region again if its data directory is empty, as an operator would with
+// "member allow".
 func (in *installation) allowRejoin(ctx context.Context, node *region.Node) {
 	if files, err := os.ReadDir(node.Data()); err != nil || len(files) > 0 {
 		return
@@ -121,7 +122,7 @@ func (in *installation) allowRejoin(ctx context.Context, node *region.Node) {
 	defer cancel()
 	for i, r := range in.regions {
 		if slices.Contains(r.Nodes, node) {
-			_ = in.admin(i).Do(ctx, http.MethodPost, "/members/"+node.Name+"/allow", nil, nil) // fails for a node that was not removed
+			_ = in.admin(i).Do(ctx, http.MethodPost, "/members/"+node.Name+"/allow", nil, nil) // fails harmlessly if the node was not removed
 		}
 	}
 }

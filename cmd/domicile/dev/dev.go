@@ -20,21 +20,22 @@ import (
 	"domicile/test/region"
 )
 
-// Options say what to run.
+// Options configures Run.
 type Options struct {
-	Dir        string    // where everything is kept
-	Fresh      bool      // wipe Dir first
-	BasePort   int       // the us region takes BasePort…+99, eu +100…+199, provider, mail and DNS +200…
-	Executable string    // this binary
-	Out        io.Writer // for the table, and later messages
-	Manifest   io.Writer // gets the manifest as JSON instead of the table; may be nil
+	Dir        string    // directory for all data and configuration
+	Fresh      bool      // whether to delete Dir first
+	BasePort   int       // region us uses offsets 0-99, eu 100-199, and the IdP, mail and DNS servers 200 and up
+	Executable string    // path of the domicile binary
+	Out        io.Writer // receives the summary table and later messages
+	Manifest   io.Writer // if not nil, receives the manifest as JSON, and no table is printed
 	Logger     *slog.Logger
 }
 
-// portCount is how many an installation takes from BasePort on, gaps included.
+// portCount is the size of the port range that starts at BasePort, including unused ports.
 const portCount = 300
 
-// Validate refuses options that would fail half-way: invalid ports, and a directory whose path is too long for a socket.
+// Validate rejects options that would make Run fail partway: an invalid port range, or a directory whose path is too
+// long for a socket.
 func (o *Options) Validate() error {
 	if o.BasePort < 1 || o.BasePort > 1<<16-portCount {
 		return fmt.Errorf("the first of %d ports must be 1 to %d, not %d", portCount, 1<<16-portCount, o.BasePort)
@@ -50,21 +51,22 @@ func (o *Options) Validate() error {
 	return nil
 }
 
-// installation is a running dev command.
+// installation holds the state of a running dev command.
 type installation struct {
 	Options
 	layouts   []regionLayout
 	regions   []*region.Region
-	stopFuncs []func() // stop functions, in the order to stop
+	stopFuncs []func() // called in reverse order by stop
 	failed    chan error
 	dns       *dnstest.Server
 
 	mu       sync.Mutex
 	manifest Manifest
-	complete bool // the manifest is complete
+	complete bool // set once startup has filled in the manifest
 }
 
-// Run starts everything, prints the table and stays until ctx ends; then it stops everything in order.
+// Run starts the installation, prints a summary and blocks until ctx is canceled. It then shuts everything down in
+// order.
 func Run(ctx context.Context, o Options) (err error) {
 	if err := o.Validate(); err != nil {
 		return err
@@ -105,7 +107,7 @@ func Run(ctx context.Context, o Options) (err error) {
 	}
 }
 
-// wipe removes an earlier dev installation. It leaves any other directory alone.
+// wipe removes an earlier dev installation. It returns an error if dir contains anything else.
 func wipe(dir string) error {
 	entries, err := os.ReadDir(dir)
 	if errors.Is(err, os.ErrNotExist) || err == nil && len(entries) == 0 {
@@ -168,10 +170,11 @@ func (in *installation) start(ctx context.Context) error {
 	return in.saveManifest()
 }
 
-// secretFile has the secret of all clients at the demo provider.
+// secretFile returns the path of the file with the secret that all clients of the demo identity provider share.
 func (in *installation) secretFile() string { return filepath.Join(in.Dir, "idp-client-secret") }
 
-// startProvider runs the demo identity provider with a client per region, and with a client and people that no organization has yet.
+// startProvider starts the demo identity provider. It has one client per region, plus a spare client and spare accounts
+// that belong to no organization yet.
 func (in *installation) startProvider(secret seal.Secret) (*oidctest.Provider, error) {
 	cfg := oidctest.Config{Addr: region.Loopback(in.BasePort + 200), Demo: true}
 	for _, p := range in.layouts {
@@ -228,12 +231,12 @@ func (in *installation) startRegion(ctx context.Context, p regionLayout) error {
 	return nil
 }
 
-// admin is the operator's API of a region, by way of its balancer.
+// admin returns an operator API client for the i-th region that connects through the region's load balancer.
 func (in *installation) admin(i int) region.API {
 	return region.API{Client: in.regions[i].Client, Base: in.layouts[i].url() + "/api/v1", Token: in.regions[i].Operator}
 }
 
-// node returns a node by its name, nil if there is none.
+// node returns the node with the given name, or nil if it does not exist.
 func (in *installation) node(name string) *region.Node {
 	for _, r := range in.regions {
 		for _, node := range r.Nodes {
@@ -245,14 +248,14 @@ func (in *installation) node(name string) *region.Node {
 	return nil
 }
 
-// onNodeExit tells the person at the terminal that a node died; it stays dead until it is restarted.
+// onNodeExit reports on the terminal that a node has exited. The node is not restarted automatically.
 func (in *installation) onNodeExit(node *region.Node, err error) {
 	fmt.Fprintf(in.Out, "node %s ended (%v); bring it back with: domicile dev restart %s --data %s\n", node.Name, err, node.Name, in.Dir)
 	in.fail(in.saveManifest())
 }
 
-// saveManifest writes dev.json with the current process ids. A start that fails half-way keeps the previous file, because a later start
-// cannot recover its contents, such as tokens.
+// saveManifest writes dev.json with the current process IDs. It does nothing until startup is complete, so that a
+// failed start keeps the previous file, whose contents, such as tokens, cannot be recovered.
 func (in *installation) saveManifest() error {
 	in.mu.Lock()
 	defer in.mu.Unlock()
@@ -268,7 +271,7 @@ func (in *installation) saveManifest() error {
 	return in.manifest.write(in.Dir)
 }
 
-// serve answers HTTP on a listener until stop.
+// serve serves HTTP on listener in the background until stop is called.
 func (in *installation) serve(listener net.Listener, handler http.Handler) {
 	server := &http.Server{Handler: handler, ReadHeaderTimeout: 10 * time.Second}
 	go func() { in.fail(server.Serve(listener)) }()
@@ -285,7 +288,7 @@ func (in *installation) fail(err error) {
 	}
 }
 
-// stop ends the balancers, then the nodes, together.
+// stop shuts down the load balancers and the other servers, and then stops all regions concurrently.
 func (in *installation) stop() error {
 	for i := len(in.stopFuncs) - 1; i >= 0; i-- {
 		in.stopFuncs[i]()

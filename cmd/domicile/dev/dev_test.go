@@ -12,7 +12,7 @@ func TestOptions_validate(t *testing.T) {
 	for name, test := range map[string]struct {
 		dir  string
 		base int
-		want string // part of the error; "" for none
+		want string // substring of the error; empty if no error is expected
 	}{
 		"usual":     {".dev", 7100, ""},
 		"last port": {".dev", 65236, ""},
@@ -32,7 +32,7 @@ func TestOptions_validate(t *testing.T) {
 	}
 }
 
-// TestMaxSocketPath: the bound is the kernel's, not a byte less.
+// maxSocketPath must equal the kernel's limit exactly.
 func TestMaxSocketPath(t *testing.T) {
 	dir := t.TempDir()
 	for length, fits := range map[int]bool{maxSocketPath: true, maxSocketPath + 1: false} {
@@ -46,7 +46,7 @@ func TestMaxSocketPath(t *testing.T) {
 	}
 }
 
-// TestRun_validatesOptionsFirst: nothing is wiped, made or started.
+// With invalid options, Run must not delete, create or start anything.
 func TestRun_validatesOptionsFirst(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "installation")
 	if err := Run(t.Context(), Options{Dir: dir, BasePort: 70000, Fresh: true}); err == nil {
@@ -57,7 +57,7 @@ func TestRun_validatesOptionsFirst(t *testing.T) {
 	}
 }
 
-// The link for the owner begins a sign-in and carries nothing that would let somebody in without one.
+// The owner's link only starts a sign-in. It contains no credential that would grant access by itself.
 func TestOwnerConsoleURL(t *testing.T) {
 	p := regionLayouts(7100)[0]
 	want := p.loginURL() + "/initiate/c1?login_hint=ada%40acme.example&target_link_uri=%2Fconsole"

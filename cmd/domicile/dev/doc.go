@@ -1,4 +1,5 @@
-// Package dev is the development mode: two regions of three node processes each, a demo identity provider, a mail server and
-// a load balancer for each region, all on loopback, started by one command.
-// It never runs node code in its own process, and production code never depends on it.
+// Package dev implements development mode. One command starts two regions of three node processes each, a load balancer
+// for each region, a demo identity provider and a mail server, all on loopback.
+//
+// The package never runs node code in its own process, and production code never depends on it.
 package dev

@@ -11,10 +11,10 @@ import (
 	"domicile/test/region"
 )
 
-// regionLayout is where one region is reached.
+// regionLayout holds the name and the ports of a region.
 type regionLayout struct {
 	id, name string
-	base     int // first port of the region's hundred: that of its balancer; its nodes take the next ones
+	base     int // first of the region's 100 ports, used by the load balancer; the nodes use the following ones
 }
 
 func (p regionLayout) balancerAddr() string { return region.Loopback(p.base) }
@@ -28,7 +28,7 @@ func regionLayouts(base int) []regionLayout {
 	return []regionLayout{{id: "us", name: "United States", base: base}, {id: "eu", name: "European Union", base: base + 100}}
 }
 
-// prepare creates the files of a region, unless an earlier start left them.
+// prepare creates the files of a region, unless they exist from an earlier run.
 func (o *Options) prepare(ctx context.Context, p regionLayout, all []regionLayout) (*region.Region, error) {
 	backups, err := filepath.Abs(filepath.Join(o.Dir, p.id, "backups"))
 	if err == nil {

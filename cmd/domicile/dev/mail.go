@@ -17,11 +17,12 @@ import (
 	"domicile/test/region"
 )
 
-// The mail sink takes every mail of both regions and shows it on a page.
+// smtpAddr returns the SMTP address of the mail sink, which receives all emails of both regions and shows them on a web
+// page at inboxAddr.
 func (o *Options) smtpAddr() string  { return region.Loopback(o.BasePort + 225) }
 func (o *Options) inboxAddr() string { return region.Loopback(o.BasePort + 226) }
 
-// mailConfig returns the nodes' configuration for the mail sink.
+// mailConfig returns the node configuration for sending email to the mail sink.
 func (o *Options) mailConfig(p regionLayout) config.Mail {
 	return config.Mail{
 		SMTP: o.smtpAddr(), TLS: "none", From: fmt.Sprintf("Domicile <no-reply@%s.domicile.example>", p.id),
@@ -29,7 +30,7 @@ func (o *Options) mailConfig(p regionLayout) config.Mail {
 	}
 }
 
-// phoneConfig returns the nodes' configuration for text messages: the mail sink receives them too, by webhook.
+// phoneConfig returns the node configuration for text messages, which the mail sink receives through a webhook.
 func (o *Options) phoneConfig() config.Phone {
 	return config.Phone{Webhook: "http://" + o.inboxAddr() + phonePath, SecretFile: o.phoneSecretFile()}
 }
@@ -65,7 +66,7 @@ func (in *installation) startMail() error {
 	return nil
 }
 
-// ignoreClosed drops the error that a listener gives when it was closed on purpose.
+// ignoreClosed returns nil if err only reports that a listener or server was closed, and err otherwise.
 func ignoreClosed(err error) error {
 	if errors.Is(err, net.ErrClosed) || errors.Is(err, http.ErrServerClosed) || errors.Is(err, smtp.ErrServerClosed) {
 		return nil

@@ -10,15 +10,16 @@ import (
 	"text/tabwriter"
 )
 
-// Manifest is dev.json: everything that a person or a test needs to use a running dev installation. Fields may be added.
+// Manifest is the content of dev.json. It has everything that a developer or a test needs to use a running dev
+// installation. Fields may be added.
 type Manifest struct {
 	Regions []RegionManifest `json:"regions"`
 	IdP     IdPManifest      `json:"idp"`
 	Mail    MailManifest     `json:"mail"`
-	DNS     string           `json:"dns"` // host:port of the only server that the nodes ask for proofs of domains
+	DNS     string           `json:"dns"` // host:port of the only DNS server that the nodes use to verify domains
 }
 
-// RegionManifest is one region.
+// RegionManifest describes a region.
 type RegionManifest struct {
 	ID            string                 `json:"id"`
 	Name          string                 `json:"name"`
@@ -26,11 +27,11 @@ type RegionManifest struct {
 	LoginURL      string                 `json:"login_url"`
 	Nodes         []NodeManifest         `json:"nodes"`
 	OperatorToken string                 `json:"operator_token"`
-	Console       string                 `json:"console"` // opens the console for the operator, once
+	Console       string                 `json:"console"` // single-use link that opens the console as the operator
 	Organizations []OrganizationManifest `json:"organizations"`
 }
 
-// NodeManifest is one node process.
+// NodeManifest describes a node process.
 type NodeManifest struct {
 	ID   string `json:"id"`
 	URL  string `json:"url"`
@@ -39,7 +40,7 @@ type NodeManifest struct {
 	Data string `json:"data"`
 }
 
-// OrganizationManifest is one demo organization.
+// OrganizationManifest describes a demo organization.
 type OrganizationManifest struct {
 	ID         string             `json:"id"`
 	Slug       string             `json:"slug"`
@@ -47,29 +48,30 @@ type OrganizationManifest struct {
 	Domains    []string           `json:"domains"`
 	SCIM       SCIMManifest       `json:"scim"`
 	Connection ConnectionManifest `json:"connection"`
-	Console    string             `json:"console"` // leads its owner to the console, by way of the demo provider
+	Console    string             `json:"console"` // link that opens the console after the owner signs in at the demo identity provider
 }
 
-// SCIMManifest is where and with what an IdP provisions.
+// SCIMManifest holds the base URL and the token that an IdP needs for provisioning.
 type SCIMManifest struct {
 	Base  string `json:"base"`
 	Token string `json:"token"`
 }
 
-// ConnectionManifest is how the organization's people sign in.
+// ConnectionManifest describes the connection through which an organization's users sign in.
 type ConnectionManifest struct {
 	ID     string `json:"id"`
 	Issuer string `json:"issuer"`
 }
 
-// IdPManifest is the demo identity provider.
+// IdPManifest describes the demo identity provider.
 type IdPManifest struct {
 	Issuer string          `json:"issuer"`
 	Users  []LoginManifest `json:"users"`
 	Spare  SpareManifest   `json:"spare"`
 }
 
-// SpareManifest is a client at the demo provider that no organization uses yet, and the domain of people there who are not users yet.
+// SpareManifest describes a client of the demo identity provider that no organization uses yet, and the email domain of
+// the accounts that have no user yet.
 type SpareManifest struct {
 	ClientID     string `json:"client_id"`
 	ClientSecret string `json:"client_secret"`
@@ -77,16 +79,16 @@ type SpareManifest struct {
 	Domain       string `json:"domain"`
 }
 
-// LoginManifest is one demo person's login.
+// LoginManifest holds the credentials of a demo account.
 type LoginManifest struct {
 	Email    string `json:"email"`
 	Password string `json:"password"`
-	Owner    bool   `json:"owner,omitempty"` // of their organization, with all of its console
+	Owner    bool   `json:"owner,omitempty"` // whether the user owns their organization and can use all of its console
 }
 
 var ownerSuffix = map[bool]string{true: "  owner of their organization"}
 
-// MailManifest is the mail sink.
+// MailManifest holds the addresses of the mail sink.
 type MailManifest struct {
 	SMTP  string `json:"smtp"`
 	Inbox string `json:"inbox"`
@@ -107,7 +109,7 @@ func ReadManifest(dir string) (Manifest, error) {
 	return m, nil
 }
 
-// readManifestIfExists is ReadManifest, but a missing file is not an error.
+// readManifestIfExists is like ReadManifest, but returns an empty manifest if the file does not exist.
 func readManifestIfExists(dir string) (Manifest, error) {
 	m, err := ReadManifest(dir)
 	if errors.Is(err, os.ErrNotExist) {
@@ -116,7 +118,7 @@ func readManifestIfExists(dir string) (Manifest, error) {
 	return m, err
 }
 
-// write replaces DIR/dev.json; only its owner can read it.
+// write atomically replaces DIR/dev.json with a file that only its owner can read.
 func (m *Manifest) write(dir string) error {
 	raw, err := json.MarshalIndent(m, "", "  ")
 	if err != nil {
@@ -129,7 +131,7 @@ func (m *Manifest) write(dir string) error {
 	return os.Rename(next, manifestFile(dir))
 }
 
-// organization finds a demo organization of an earlier start.
+// organization looks up a demo organization by region and slug.
 func (m *Manifest) organization(region, slug string) (OrganizationManifest, bool) {
 	for _, r := range m.Regions {
 		for _, o := range r.Organizations {
@@ -141,7 +143,7 @@ func (m *Manifest) organization(region, slug string) (OrganizationManifest, bool
 	return OrganizationManifest{}, false
 }
 
-// print shows the installation to a person.
+// print writes a human-readable summary of the installation to w.
 func (m *Manifest) print(w io.Writer, dir string) {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(w)

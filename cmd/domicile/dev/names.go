@@ -11,7 +11,8 @@ import (
 	"domicile/test/region"
 )
 
-// The demo's DNS server is the only one that its nodes use to verify domains. `domicile dev dns` sets its records.
+// dnsAddr returns the address of the demo DNS server, the only one that the nodes use to verify domains. "domicile dev
+// dns" sets its records.
 func (o *Options) dnsAddr() string { return region.Loopback(o.BasePort + 230) }
 
 func (in *installation) startDNS() error {
@@ -25,10 +26,11 @@ func (in *installation) startDNS() error {
 	return nil
 }
 
-// maxRecordSize is how much text a TXT record of the demo has.
+// maxRecordSize is the maximum size of a demo TXT record in bytes.
 const maxRecordSize = 1 << 10
 
-// handlePutDNS handles PUT /dns/{name}: the body becomes the name's only TXT record; an empty body removes it.
+// handlePutDNS handles PUT /dns/{name}. The request body becomes the only TXT record of the name. An empty body removes
+// the record.
 func (in *installation) handlePutDNS(w http.ResponseWriter, r *http.Request) {
 	text, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxRecordSize))
 	if err != nil {
@@ -44,7 +46,8 @@ func (in *installation) handlePutDNS(w http.ResponseWriter, r *http.Request) {
 	w.WriteHeader(http.StatusNoContent)
 }
 
-// Publish sets a name's only TXT record in the DNS of the dev command that runs on dir. An empty text removes it.
+// Publish sets the only TXT record of name in the DNS server of the dev command that is running in dir. If text is
+// empty, it removes the record.
 func Publish(ctx context.Context, dir, name, text string) error {
 	return sendControlRequest(ctx, dir, http.MethodPut, "dns", name, text)
 }

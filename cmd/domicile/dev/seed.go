@@ -9,7 +9,7 @@ import (
 	"domicile/test/region"
 )
 
-// demo is what each region starts with: an organization, its people at the demo provider, and who of them is provisioned.
+// demo is the initial data of a region: an organization, and its accounts at the demo identity provider.
 type demo struct {
 	slug, name, domain string
 	people             []person
@@ -17,10 +17,10 @@ type demo struct {
 
 type person struct {
 	login, name string
-	groups      []string // none: the person is not provisioned, and sees the refusal page
+	groups      []string // if nil, the person is not provisioned and sees the refusal page at sign-in
 }
 
-// administrators is the group whose members administer their organization. Each group makes a team.
+// administrators is the group whose members get the administrator role. Like every group, it also becomes a team.
 const administrators = "IT"
 
 var demos = map[string]demo{
@@ -33,20 +33,22 @@ var demos = map[string]demo{
 	}},
 }
 
-// spare is for trying out a connection request: a client at the demo provider, and people in an unverified domain.
+// spare holds accounts in an unverified domain. Together with spareClient, they are for trying out a connection
+// request.
 var spare = demo{domain: "hopper.example", people: []person{{"grace", "Grace Brewster", nil}}}
 
 const spareClient = "spare"
 
-// demoPassword is the same for every demo person: the demo provider is reachable from this machine only.
+// demoPassword is shared by all demo accounts. That is safe because the demo identity provider is reachable only from
+// this machine.
 const demoPassword = "demo"
 
 func (d demo) email(p person) string { return p.login + "@" + d.domain }
 
-// clientID and clientSecret are the demo provider's registration of one region.
+// clientID returns the client ID of a region at the demo identity provider.
 func (d demo) clientID(region string) string { return "domicile-" + region + "-" + d.slug }
 
-// createConsoleLink makes a link that opens the console for the operator, once.
+// createConsoleLink creates a single-use link that opens the console as the operator.
 func createConsoleLink(ctx context.Context, admin region.API) (string, error) {
 	var created struct {
 		URL string `json:"url"`
@@ -55,7 +57,7 @@ func createConsoleLink(ctx context.Context, admin region.API) (string, error) {
 	return created.URL, err
 }
 
-// seed configures a region and creates its demo organization, unless an earlier start did.
+// seed configures a region and creates its demo organization, unless it exists from an earlier run.
 func seed(ctx context.Context, p regionLayout, admin region.API, issuer, secret string, old Manifest) (OrganizationManifest, error) {
 	d := demos[p.id]
 	if err := admin.ApplyDevSettings(ctx); err != nil {
@@ -78,7 +80,7 @@ func seed(ctx context.Context, p regionLayout, admin region.API, issuer, secret 
 	return createDemoOrganization(ctx, p, admin, d, issuer, secret)
 }
 
-// createDemoOrganization creates the demo organization with a SCIM token, a connection and its provisioned people.
+// createDemoOrganization creates the demo organization with a SCIM token, a connection and provisioned users.
 func createDemoOrganization(ctx context.Context, p regionLayout, admin region.API, d demo, issuer, secret string) (OrganizationManifest, error) {
 	var none OrganizationManifest
 	var org, token struct {
@@ -113,18 +115,19 @@ func createDemoOrganization(ctx context.Context, p regionLayout, admin region.AP
 	return o, mapAdministrators(ctx, admin, path+"/access")
 }
 
-// ownerConsoleURL starts the owner's sign-in as a tile of the demo provider does, so that one click there opens the console. It grants no
-// access by itself: the owner signs in as usual.
+// ownerConsoleURL returns a link that starts an IdP-initiated sign-in for the owner, so that one click at the demo
+// identity provider opens the console. The link grants no access by itself; the owner signs in as usual.
 func ownerConsoleURL(p regionLayout, connection ConnectionManifest) string {
 	d := demos[p.id]
 	query := url.Values{"login_hint": {d.email(d.people[0])}, "target_link_uri": {"/console"}}
 	return p.loginURL() + "/initiate/" + url.PathEscape(connection.ID) + "?" + query.Encode()
 }
 
-// provision makes people and groups as an identity provider does. The first person is to own the organization.
+// provision creates users and groups through SCIM. It returns the ID of the first user, who will become the owner of
+// the organization.
 func provision(ctx context.Context, scim region.API, d demo) (owner string, err error) {
 	members := make(map[string][]map[string]any)
-	var groups []string // in the order of the table
+	var groups []string // in order of first appearance
 	for _, person := range d.people {
 		if person.groups == nil {
 			continue
@@ -159,7 +162,8 @@ func provision(ctx context.Context, scim region.API, d demo) (owner string, err 
 	return owner, nil
 }
 
-// mapAdministrators maps the administrators' group to their role, in the same two steps as a person would.
+// mapAdministrators maps the administrators group to the administrator role. Like a real user, it previews the change
+// and then applies it.
 func mapAdministrators(ctx context.Context, admin region.API, path string) error {
 	mappings := map[string]any{
 		"mode": "auto", "auto": map[string]any{"roles": []map[string]any{{"group": administrators, "role": "administrator"}}},

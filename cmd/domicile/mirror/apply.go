@@ -12,12 +12,13 @@ import (
 var (
 	putOrganization, putPerson, putTeam = organizations.upsertRowSQL(), people.upsertRowSQL(), teams.upsertRowSQL()
 
-	// Earlier events about somebody who is erased have no record, so the person may be missing.
+	// Past events about an erased user carry no user record, so the user's row may be missing. These statements then
+	// insert nothing.
 	fromPerson    = " FROM domicile.people WHERE organization_id = $1 AND NOT deleted AND id = "
 	putMembership = memberships.upsertSQL("SELECT organization_id, $2::text, id, $4::text" + fromPerson + "$3")
 	putRoles      = roles.upsertSQL("SELECT organization_id, id, unnest($3::text[])" + fromPerson + "$2")
 
-	// A DO block takes no arguments, so the rows to delete are passed in settings of the transaction.
+	// A DO block takes no arguments, so the IDs of the rows to delete are passed in transaction-local settings.
 	setDeleteTarget   = "SELECT set_config('mirror.organization', $1, true), set_config('mirror.id', $2, true)"
 	matchOrganization = "organization_id = current_setting('mirror.organization')"
 	matchID           = "id = current_setting('mirror.id')"
@@ -33,10 +34,10 @@ var (
 	}
 )
 
-// batchSize is how many events or rows go to the database at once.
+// batchSize is the number of events or rows that are sent to the database at once.
 const batchSize = 2000
 
-// apply applies events in their order.
+// apply writes events to the tables, in order.
 func (t *transaction) apply(ctx context.Context, events []api.Event) error {
 	for part := range slices.Chunk(events, batchSize) {
 		var batch pgx.Batch
@@ -50,7 +51,8 @@ func (t *transaction) apply(ctx context.Context, events []api.Event) error {
 	return nil
 }
 
-// emitStatements gives the statements for an event: none for groups, connections, sessions, and the types of later releases.
+// emitStatements calls run for each SQL statement that applies e. It ignores events about groups, connections and
+// sessions, and event types added by later releases.
 func emitStatements(e *api.Event, run func(statement string, args ...any)) {
 	remove := func(id string, statements []string) {
 		run(setDeleteTarget, e.Organization, id)
@@ -64,7 +66,7 @@ func emitStatements(e *api.Event, run func(statement string, args ...any)) {
 	case "organization.deleted", "organization.moved":
 		remove(e.Organization, removeOrganization)
 	case "user.created", "user.updated", "user.activated", "user.deactivated", "user.restored":
-		if e.User.Active == nil { // erased since
+		if e.User.Active == nil { // the user was erased after this event
 			remove(e.User.ID, removePerson)
 		} else {
 			run(putPerson, people.row(e)...)

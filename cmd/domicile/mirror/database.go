@@ -18,17 +18,17 @@ import (
 	"domicile/internal/seal"
 )
 
-// Database is a schema in a PostgreSQL database. It connects when it is used, and is not safe for concurrent use.
+// Database represents a schema in a PostgreSQL database. It connects on first use, and is not safe for concurrent use.
 type Database struct {
 	config *pgx.ConnConfig
 	schema string
-	conn   *pgx.Conn // nil: there is none
+	conn   *pgx.Conn // nil if not connected
 }
 
-// SchemaName matches the allowed schema names: those that queries need not quote.
+// SchemaName matches valid schema names, which are those that need no quoting in queries.
 var SchemaName = regexp.MustCompile(`^[a-z_][a-z0-9_]{0,62}$`)
 
-// NewDatabase reads the URL of a database. Its errors never have the URL, which may hold a password.
+// NewDatabase parses a database URL. Its errors never include the URL, which may contain a password.
 func NewDatabase(url seal.Secret, schema string) (*Database, error) {
 	const example = "postgres://USER:PASSWORD@HOST/DATABASE"
 	if scheme, _, _ := strings.Cut(url.Reveal(), "://"); scheme != "postgres" && scheme != "postgresql" {
@@ -46,7 +46,7 @@ func NewDatabase(url seal.Secret, schema string) (*Database, error) {
 	return &Database{config: config, schema: schema}, nil
 }
 
-// Close ends the connection.
+// Close closes the connection, if one is open.
 func (d *Database) Close() {
 	if d.conn != nil {
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
@@ -56,7 +56,7 @@ func (d *Database) Close() {
 	}
 }
 
-// State reads the schema's state, without waiting for a mirror that is writing.
+// State returns the state stored in the schema. It does not wait for a mirror that is writing.
 func (d *Database) State(ctx context.Context) (s State, err error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
@@ -67,14 +67,16 @@ func (d *Database) State(ctx context.Context) (s State, err error) {
 	return s, err
 }
 
-// errConcurrentUpdate says that another mirror has changed the schema meanwhile.
+// errConcurrentUpdate means that another mirror has changed the schema since its state was read.
 var errConcurrentUpdate = errors.New("another mirror was quicker")
 
-// update runs a transaction with exclusive access to the schema. It fails if the schema is no longer in the expected state.
+// update runs do in a transaction with exclusive access to the schema. It returns errConcurrentUpdate if the stored
+// state no longer matches from.
 func (d *Database) update(ctx context.Context, from *State, do func(*transaction) error) error {
 	return d.transact(ctx, func(t *transaction) error {
-		// A mirror that hangs must not keep the lock. Limits that are meant for the application's queries would stop each snapshot, and
-		// deferred foreign keys would object too late.
+		// The idle timeout keeps a hung mirror from holding the lock. The statement timeout is disabled because a limit
+		// meant for the application's queries would abort every snapshot. Constraints are checked immediately because
+		// deferred foreign keys would fail too late to be handled.
 		err := t.run(ctx, fmt.Sprintf(`SET LOCAL idle_in_transaction_session_timeout = '5min'; SET LOCAL statement_timeout = 0;
 			SET CONSTRAINTS ALL IMMEDIATE; SELECT pg_advisory_xact_lock(%d)`, d.lockID()))
 		if err != nil {
@@ -92,7 +94,8 @@ func (d *Database) update(ctx context.Context, from *State, do func(*transaction
 	})
 }
 
-// lockID is the number of the schema's advisory lock, which can be taken before there is a table. All releases must agree on it.
+// lockID returns the key of the schema's advisory lock, which can be taken before any table exists. The key must be the
+// same in all releases.
 func (d *Database) lockID() int64 {
 	hash := fnv.New64a()
 	_, _ = hash.Write([]byte("domicile mirror " + d.schema))
@@ -110,7 +113,7 @@ func (d *Database) transact(ctx context.Context, do func(*transaction) error) er
 	if !ok {
 		return err
 	}
-	// Retrying does not help against a wrong password, database, permission or table.
+	// Retrying cannot fix a wrong password, an unknown database, or a missing permission or table.
 	if slices.ContainsFunc([]string{"28", "3D", "42"}, func(class string) bool { return strings.HasPrefix(pgErr.Code, class) }) {
 		return permanentErrorf("PostgreSQL, schema %s: %w", d.schema, pgErr)
 	}
@@ -139,7 +142,8 @@ type transaction struct {
 	schema string
 }
 
-// qualify puts the schema's name in place of "domicile". Setting search_path instead would change what the application's triggers mean.
+// qualify replaces the prefix "domicile." in statement with the actual schema name. Setting search_path instead would
+// change how names resolve in the application's triggers.
 func (t *transaction) qualify(statement string) string {
 	return strings.ReplaceAll(statement, "domicile.", `"`+t.schema+`".`)
 }

@@ -1,6 +1,7 @@
-// Package mirror keeps a region's organizations, people, teams, memberships and roles in tables of an application's PostgreSQL.
-// It is a client of the event feed, and never part of a node.
+// Package mirror replicates a region's organizations, users, teams, memberships and roles into tables in an
+// application's PostgreSQL database. It is a client of the event feed and never runs as part of a node.
 //
-// All that a mirror knows is in the schema. Each transaction takes the schema's lock, checks that the stored position is the one that
-// it started from, and stores the next one with its changes. So a mirror may be killed at any time, and several may run at once.
+// All state of a mirror is stored in the database schema. Each transaction takes the schema's lock, checks that the
+// stored feed position is still the one that it started from, and stores the new position together with its changes. A
+// mirror can therefore be killed at any time, and several mirrors can run at once.
 package mirror

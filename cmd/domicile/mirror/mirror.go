@@ -13,20 +13,20 @@ import (
 	"domicile/internal/pause"
 )
 
-// Feed is the event feed of a region. An organization is an id, and "" stands for all of them.
+// Feed is the event feed of a region. The organization parameters are IDs; an empty string selects all organizations.
 type Feed interface {
-	// Find resolves an organization's name to its id.
+	// Find returns the ID of the organization with the given name.
 	Find(ctx context.Context, name string) (string, error)
 	Source(ctx context.Context, organization string) (api.EventSource, error)
 	Snapshot(ctx context.Context, organization string) (io.ReadCloser, error)
-	// Events returns ErrMissed if the feed cannot go on from that position.
+	// Events returns the events after a position, or ErrMissed if the feed cannot resume from that position.
 	Events(ctx context.Context, organization, after string, wait time.Duration) (api.Events, error)
 }
 
 // ErrMissed means that events were missed, and a snapshot is needed.
 var ErrMissed = errors.New("events were missed, or the region was restored")
 
-// PermanentError is a permanent error. It stops a mirror.
+// PermanentError wraps an error that retrying cannot fix. It stops the mirror.
 type PermanentError struct{ Err error }
 
 // Error implements error.
@@ -39,32 +39,33 @@ func permanentErrorf(format string, args ...any) error {
 	return PermanentError{fmt.Errorf(format, args...)}
 }
 
-// Mirror keeps the tables of a schema equal to a feed.
+// Mirror keeps the tables of a schema in sync with a feed.
 type Mirror struct {
 	Feed         Feed
 	Database     *Database
-	Of           string        // name or id of the only organization to mirror; "": all
-	Once         bool          // end when the tables have caught up
-	RetryTimeout time.Duration // give up after failing for this long; 0: never
+	Of           string        // name or ID of the only organization to mirror; empty for all
+	Once         bool          // whether to exit once the tables have caught up
+	RetryTimeout time.Duration // how long to keep retrying after a failure; 0 means forever
 	Log          *slog.Logger
 
 	source           api.EventSource
 	state            State
-	syncedAttributes []string  // the source's attributes when the tables last matched it; nil: never
-	failingSince     time.Time // since when; zero: the last try went well
-	following        bool      // the feed has answered since the last failure
-	missed           string    // a position from which the feed cannot continue
+	syncedAttributes []string  // the source's attributes when the tables last matched it; nil if they never did
+	failingSince     time.Time // zero if the last attempt succeeded
+	following        bool      // whether the feed has responded since the last failure
+	missed           string    // position from which the feed cannot resume
 }
 
 const (
-	pollWait      = 10 * time.Second       // for events; an idle mirror updates its time this often
-	batchDelay    = 100 * time.Millisecond // between transactions, so that a busy region makes few of them
-	minRetryDelay = 100 * time.Millisecond // after a failure
+	pollWait      = 10 * time.Second       // long-poll duration; an idle mirror updates its timestamp this often
+	batchDelay    = 100 * time.Millisecond // delay between transactions, so that a busy region's events are batched
+	minRetryDelay = 100 * time.Millisecond
 	maxRetryDelay = 5 * time.Second
 	applyTimeout  = 10 * time.Minute
 )
 
-// Run follows the feed until ctx ends, which is an error only with Once. It tries again after every error but a Refusal.
+// Run follows the feed until ctx is canceled. Cancellation is an error only if Once is set. Run retries after every
+// error except a PermanentError.
 func (m *Mirror) Run(ctx context.Context) error {
 	defer m.Database.Close()
 	for {
@@ -91,7 +92,8 @@ func (m *Mirror) Run(ctx context.Context) error {
 	}
 }
 
-// follow runs steps until one fails. It checks the source first: after a failure, another cluster may answer at the same address.
+// follow runs steps until one fails. It identifies the source first, because after a failure a different cluster may be
+// serving the same address.
 func (m *Mirror) follow(ctx context.Context) error {
 	if err := m.resolveSource(ctx); err != nil {
 		return err
@@ -110,14 +112,15 @@ func (m *Mirror) follow(ctx context.Context) error {
 	}
 }
 
-// resolveSource finds out which feed is asked for.
+// resolveSource determines which feed to mirror and stores it in m.source.
 func (m *Mirror) resolveSource(ctx context.Context) (err error) {
 	if m.state, err = m.Database.State(ctx); err != nil {
 		return err
 	}
 	id := ""
 	if m.Of != "" {
-		// The name of a deleted organization resolves to nothing, or to another organization.
+		// Check the stored ID first, because the name of a deleted organization no longer resolves, or resolves to a
+		// different organization.
 		if m.state.Organization != "" {
 			m.source, err = m.Feed.Source(ctx, m.state.Organization)
 			if _, permanent := errors.AsType[PermanentError](err); !permanent && (err != nil || m.source.Gone) {
@@ -132,7 +135,8 @@ func (m *Mirror) resolveSource(ctx context.Context) (err error) {
 	return err
 }
 
-// step does what the state of the schema asks for.
+// step loads a snapshot, applies the next events or clears the tables, depending on the state of the schema and the
+// source.
 func (m *Mirror) step(ctx context.Context) (caughtUp bool, err error) {
 	if m.state, err = m.Database.State(ctx); err != nil {
 		return false, err
@@ -158,7 +162,7 @@ func (m *Mirror) step(ctx context.Context) (caughtUp bool, err error) {
 	return m.poll(ctx)
 }
 
-// poll applies the next events.
+// poll fetches and applies the next events.
 func (m *Mirror) poll(ctx context.Context) (caughtUp bool, err error) {
 	wait := pollWait
 	if m.Once || !m.following {
@@ -193,11 +197,11 @@ func (m *Mirror) poll(ctx context.Context) (caughtUp bool, err error) {
 	return err == nil && !page.More, err
 }
 
-// maxChangeEvents is the most events of one change that are applied in one transaction.
+// maxChangeEvents limits how many events of a single change are applied in one transaction.
 const maxChangeEvents = 200_000
 
-// readEvents returns the next events, up to the end of a change, so that a person who switches teams is never seen in both or in neither. The
-// events of one change have the same time.
+// readEvents returns the next events, stopping at the end of a change, so that a user who switches teams never appears
+// in both teams or in neither. All events of one change have the same timestamp.
 func (m *Mirror) readEvents(ctx context.Context, wait time.Duration) (api.Events, error) {
 	all := api.Events{Next: m.state.Position}
 	for {
@@ -218,7 +222,8 @@ func (m *Mirror) readEvents(ctx context.Context, wait time.Duration) (api.Events
 	}
 }
 
-// clearTables removes the copy of an organization that is gone, and ends the mirror.
+// clearTables removes the rows of an organization that was deleted or moved. It then returns a PermanentError to stop
+// the mirror.
 func (m *Mirror) clearTables(ctx context.Context) error {
 	if m.state.Region == "" {
 		return permanentErrorf("there is no organization %q in region %s", m.Of, m.source.Region)

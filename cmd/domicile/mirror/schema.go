@@ -10,10 +10,11 @@ import (
 	"domicile/internal/api"
 )
 
-// migrations lead from each version of the schema to the next. A released one never changes. A snapshot follows them in the same
-// transaction, and fills what they add.
+// migrations[i] upgrades the schema from version i to version i+1. A released migration must never change. A snapshot
+// is loaded in the same transaction as the migrations, and fills any tables and columns that they add.
 //
-// The tables have no foreign keys and no unique reference ids: the region keeps these rules, and a snapshot may break them halfway.
+// The tables have no foreign keys and no unique constraint on reference IDs. The region enforces those rules, and
+// loading a snapshot may violate them temporarily.
 var migrations = []string{`
 	CREATE TABLE domicile.mirror_version (version integer NOT NULL);
 	INSERT INTO domicile.mirror_version VALUES (0);
@@ -93,14 +94,14 @@ var migrations = []string{`
 // State is the mirror's state, as stored in the schema.
 type State struct {
 	api.EventSource
-	Position string    `json:"position"`       // in the feed; "": a snapshot is due
-	AsOf     time.Time `json:"as_of"`          // the tables have every change up to then
-	Behind   float64   `json:"behind_seconds"` // since then, by the database's clock
+	Position string    `json:"position"`       // position in the feed; empty if a snapshot is needed
+	AsOf     time.Time `json:"as_of"`          // the tables contain every change up to this time
+	Behind   float64   `json:"behind_seconds"` // seconds since AsOf, by the database's clock
 
 	version int
 }
 
-// state reads the state. It is empty for a schema that no mirror has used.
+// state reads the stored state. It returns the zero State if no mirror has used the schema yet.
 func (t *transaction) state(ctx context.Context) (s State, err error) {
 	var exists bool
 	err = t.QueryRow(ctx, `SELECT EXISTS (SELECT FROM pg_tables WHERE schemaname = $1 AND tablename = 'mirror_version')`, t.schema).Scan(&exists)
@@ -122,7 +123,7 @@ func (t *transaction) state(ctx context.Context) (s State, err error) {
 	return s, err
 }
 
-// migrate brings the schema from a version to this release's.
+// migrate upgrades the schema from the given version to the latest one.
 func (t *transaction) migrate(ctx context.Context, from int) error {
 	if from == len(migrations) {
 		return nil
@@ -144,14 +145,15 @@ func (t *transaction) migrate(ctx context.Context, from int) error {
 	return t.run(ctx, `UPDATE domicile.mirror_version SET version = $1`, len(migrations))
 }
 
-// saveSource stores the source of the tables, as of the beginning of the transaction.
+// saveSource stores the source of the tables and the feed position, and marks the tables as current as of the start of
+// the transaction.
 func (t *transaction) saveSource(ctx context.Context, source *api.EventSource, position string) error {
 	return t.run(ctx, `INSERT INTO domicile.mirror VALUES (true, $1, $2, $3, $4, $5, now()) ON CONFLICT (one)
 		DO UPDATE SET attributes = excluded.attributes, position = excluded.position, as_of = excluded.as_of`,
 		source.Region, source.Cluster, source.Organization, sanitizeAll(source.Attributes), position)
 }
 
-// advance stores the position, and the time up to which the tables are current; nil: now.
+// advance stores the feed position and the time up to which the tables are current. A nil asOf means now.
 func (t *transaction) advance(ctx context.Context, position string, asOf *time.Time) error {
 	return t.run(ctx, `UPDATE domicile.mirror SET position = $1, as_of = greatest(as_of, least($2, now()))`, position, asOf)
 }

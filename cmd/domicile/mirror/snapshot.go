@@ -14,11 +14,11 @@ import (
 )
 
 const (
-	snapshotIdleTimeout = time.Minute // of a region in the middle of a snapshot
+	snapshotIdleTimeout = time.Minute // how long the region may send nothing during a snapshot
 	progressInterval    = 2 * time.Second
 )
 
-// loadSnapshot makes the tables equal to a snapshot of the feed.
+// loadSnapshot replaces the contents of the tables with a snapshot of the feed.
 func (m *Mirror) loadSnapshot(ctx context.Context, reason string) error {
 	start := time.Now()
 	var s staging
@@ -34,7 +34,7 @@ func (m *Mirror) loadSnapshot(ctx context.Context, reason string) error {
 	return err
 }
 
-// download stages the rows of a snapshot, and returns the position at its end.
+// download stages the rows of a snapshot and returns the feed position at which the snapshot ends.
 func (m *Mirror) download(ctx context.Context, s *staging) (position string, err error) {
 	readCtx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -65,8 +65,8 @@ func (m *Mirror) download(ctx context.Context, s *staging) (position string, err
 	}
 }
 
-// staging collects a snapshot in temporary tables. Only the differences go from there to the real ones, so readers do not wait, and the
-// application's foreign keys, views and grants stay.
+// staging collects a snapshot in temporary tables. Only the differences are then applied to the real tables, so readers
+// are not blocked, and the application's foreign keys, views and grants are preserved.
 type staging struct {
 	*transaction
 	pending   map[*table][][]any
@@ -75,7 +75,8 @@ type staging struct {
 
 func stagingTableName(t *table) string { return "snapshot_" + t.name }
 
-// replace makes the tables equal to the rows that fill stages. It also creates and migrates them, so that no reader sees them empty.
+// replace makes the tables match the rows that fill stages. It creates and migrates the tables in the same transaction,
+// so that readers never see them empty.
 func (s *staging) replace(ctx context.Context, version int, source *api.EventSource, fill func() (position string, err error)) error {
 	if err := s.migrate(ctx, version); err != nil {
 		return err
@@ -116,7 +117,7 @@ func (s *staging) replace(ctx context.Context, version int, source *api.EventSou
 	return s.saveSource(ctx, source, position)
 }
 
-// addEvent stages the rows of an event.
+// addEvent stages the rows for an event.
 func (s *staging) addEvent(ctx context.Context, e *api.Event) error {
 	switch e.Type {
 	case "organization.created":
@@ -151,7 +152,7 @@ func (s *staging) flush(ctx context.Context, t *table) error {
 	return err
 }
 
-// counts says how many rows each table has so far, for the log.
+// counts returns the number of rows staged so far for each table, as key-value pairs for logging.
 func (s *staging) counts() (all []any) {
 	for _, t := range tables {
 		all = append(all, t.name, s.rowCounts[t])

@@ -8,13 +8,13 @@ import (
 	"domicile/internal/api"
 )
 
-// table says how events become rows of a table.
+// table describes a mirrored table and how events map to its rows.
 type table struct {
 	name       string
 	key        []string
 	values     []string
-	row        func(*api.Event) []any // key and values; nil: a table with several rows for an event
-	softDelete bool                   // a foreign key may block a deletion: the row is then emptied; the last value is the column deleted
+	row        func(*api.Event) []any // returns the key and value columns; nil if one event produces several rows
+	softDelete bool                   // if a foreign key blocks a deletion, clear the row instead; the last of values must be "deleted"
 }
 
 var (
@@ -52,7 +52,7 @@ var (
 	}
 	roles = &table{name: "roles", key: []string{"organization_id", "person_id", "role"}}
 
-	// tables are in the order of insertion. Rows are deleted in the reverse order.
+	// tables lists the tables in insertion order. Rows are deleted in reverse order.
 	tables = []*table{organizations, people, teams, memberships, roles}
 )
 
@@ -66,7 +66,7 @@ func rolesOf(e *api.Event) []string {
 
 func (t *table) columns() []string { return slices.Concat(t.key, t.values) }
 
-// joinColumns writes a pattern for each column, with the column's name in place of ?.
+// joinColumns expands pattern once for each column, replacing ? with the column name, and joins the results with sep.
 func joinColumns(columns []string, pattern, sep string) string {
 	all := make([]string, len(columns))
 	for i, column := range columns {
@@ -75,7 +75,8 @@ func joinColumns(columns []string, pattern, sep string) string {
 	return strings.Join(all, sep)
 }
 
-// upsertSQL returns a statement that stores the rows of a query. A row that stays the same is not written, and fires no update trigger.
+// upsertSQL returns a statement that inserts or updates the rows of a query. Unchanged rows are not written, and fire
+// no update trigger.
 func (t *table) upsertSQL(rows string) string {
 	statement := fmt.Sprintf("INSERT INTO domicile.%s AS t (%s) %s ON CONFLICT (%s) DO ", t.name, joinColumns(t.columns(), "?", ", "), rows, joinColumns(t.key, "?", ", "))
 	if len(t.values) == 0 {
@@ -85,7 +86,7 @@ func (t *table) upsertSQL(rows string) string {
 		joinColumns(t.values, "? = excluded.?", ", "), joinColumns(t.values, "t.?", ", "), joinColumns(t.values, "excluded.?", ", "))
 }
 
-// upsertRowSQL returns a statement that stores its arguments as one row.
+// upsertRowSQL returns a statement that inserts or updates one row from its arguments.
 func (t *table) upsertRowSQL() string {
 	arguments := make([]string, len(t.columns()))
 	for i := range arguments {
@@ -94,8 +95,9 @@ func (t *table) upsertRowSQL() string {
 	return t.upsertSQL("VALUES (" + strings.Join(arguments, ", ") + ")")
 }
 
-// deleteSQL returns a statement that deletes the rows t that meet a condition. If an application's foreign key holds one, an error would stop the
-// mirror, and later deactivations with it. So that row stays with nothing but its key.
+// deleteSQL returns a statement that deletes the rows that match condition, in which the table has the alias t. If an
+// application's foreign key references a row, an error would stop the mirror and block later deactivations. In tables
+// with softDelete, such a row is marked as deleted instead, and keeps only its key.
 func (t *table) deleteSQL(condition string) string {
 	all := fmt.Sprintf("DELETE FROM domicile.%s t WHERE %s", t.name, condition)
 	if !t.softDelete {

@@ -6,10 +6,10 @@ import (
 	"strings"
 )
 
-// sanitize replaces the one character that PostgreSQL cannot store in text.
+// sanitize replaces NUL, the only character that PostgreSQL cannot store in a text value.
 func sanitize(text string) string { return strings.ReplaceAll(text, "\x00", "\uFFFD") }
 
-// sanitizeAll never returns nil, which would be NULL.
+// sanitizeAll sanitizes each string. It never returns nil, which would be stored as NULL.
 func sanitizeAll(texts []string) []string {
 	all := make([]string, len(texts))
 	for i, text := range texts {
@@ -25,13 +25,13 @@ func orNull(text string) any {
 	return sanitize(text)
 }
 
-// toJSONB returns attributes as an object that jsonb takes.
+// toJSONB encodes attributes as a JSON object that a jsonb column accepts.
 func toJSONB(attributes map[string]json.RawMessage) string {
 	if len(attributes) == 0 {
 		return "{}"
 	}
 	var object map[string]any
-	raw, _ := json.Marshal(attributes) // they came as JSON
+	raw, _ := json.Marshal(attributes) // cannot fail: the values were decoded from JSON
 	in := json.NewDecoder(bytes.NewReader(raw))
 	in.UseNumber()
 	_ = in.Decode(&object)

@@ -14,7 +14,7 @@ import (
 	"domicile/internal/pause"
 )
 
-// backups is a node's part in scheduled backups. Its pointers are nil if the configuration names no location.
+// backups holds a node's state for scheduled backups. Its pointers are nil if no backup location is configured.
 type backups struct {
 	store        *backup.Store
 	bootstrap    *cluster.BootstrapCheck
@@ -22,7 +22,7 @@ type backups struct {
 	onDataVolume atomic.Bool
 }
 
-// bootstrapInterval is how often a node that waits to bootstrap lists the location.
+// bootstrapInterval is how often a node that is waiting to bootstrap lists the backup location.
 const bootstrapInterval = 2 * time.Second
 
 func newBackups(cfg config.Config, k keys, logger *slog.Logger) (*backups, error) {
@@ -37,7 +37,8 @@ func newBackups(cfg config.Config, k keys, logger *slog.Logger) (*backups, error
 	return &backups{store: store, bootstrap: &cluster.BootstrapCheck{Check: guard.Check, Interval: bootstrapInterval}}, nil
 }
 
-// newJob connects the store to the ledger, and returns the job that takes scheduled backups; nil without a store.
+// newJob connects the store to the ledger and returns the job that takes scheduled backups. It returns nil if backups
+// are disabled.
 func (b *backups) newJob(cfg config.Config, o *observability, node *cluster.Node, service *admin.Service) func(context.Context) error {
 	if b.store == nil {
 		return nil
@@ -51,7 +52,8 @@ func (b *backups) newJob(cfg config.Config, o *observability, node *cluster.Node
 	return b.keeper.Run
 }
 
-// watchVolume warns if the backups are on the data volume. It checks every minute, because mounts come and go.
+// watchVolume logs a warning if backups are stored on the data volume. It checks every minute, because mounts can
+// change.
 func (b *backups) watchVolume(ctx context.Context, logger *slog.Logger) {
 	for b.store != nil && ctx.Err() == nil {
 		same := b.store.IsOnDataVolume(ctx)

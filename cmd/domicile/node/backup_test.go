@@ -18,7 +18,8 @@ import (
 	"domicile/internal/egress"
 )
 
-// newNodeWithSharedVolume returns a node whose data and backups are on one volume. /dev/shm is a file system of its own, as such a volume is.
+// newNodeWithSharedVolume returns a test node whose data and backups are on the same volume. It uses /dev/shm, which is
+// a separate file system like a real volume.
 func newNodeWithSharedVolume(t *testing.T) *testNode {
 	volume, err := os.MkdirTemp("/dev/shm", "domicile-")
 	if err != nil {
@@ -31,7 +32,7 @@ func newNodeWithSharedVolume(t *testing.T) *testNode {
 }
 
 func TestCheck_onlyWarnsAboutBackupsAndMail(t *testing.T) {
-	// The guard refuses loopback outside of development, so nothing may arrive here.
+	// Outgoing connections to loopback are blocked outside dev mode, so no request may reach this server.
 	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("the check called a refused address") }))
 	defer server.Close()
 	replacer := strings.NewReplacer("SERVER", server.Listener.Addr().String())
@@ -85,7 +86,7 @@ func TestResidency_listsTheSourceOfRoleCredentials(t *testing.T) {
 	}
 }
 
-// The path has a minus, because the unit must also start on a machine without that directory.
+// The path in the systemd unit has a "-" prefix, because the unit must also start on a machine without that directory.
 func TestDeploy_unitCanWriteDocumentedBackupPath(t *testing.T) {
 	manual := string(readFile(t, "../../../docs/backup.md"))
 	example := regexp.MustCompile(`(?m)^  to: (/\S+)`).FindStringSubmatch(manual)
@@ -95,7 +96,8 @@ func TestDeploy_unitCanWriteDocumentedBackupPath(t *testing.T) {
 	}
 }
 
-// NFS compares numeric ids, so the manual must say how to fix the id as long as the package leaves it to each machine.
+// NFS compares numeric user IDs. As long as the package lets each machine choose the ID, the manual must explain how to
+// set a fixed one.
 func TestDeploy_manualExplainsFixedUserIDForNFS(t *testing.T) {
 	user := regexp.MustCompile(`(?m)^u (\w+) - `).FindSubmatch(readFile(t, "../../../deploy/package/domicile.sysusers"))
 	advice := regexp.MustCompile("(?m)^.*NFS.*`useradd .*--uid \\d+ .* (\\w+)`").FindSubmatch(readFile(t, "../../../docs/backup.md"))

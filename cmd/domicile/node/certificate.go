@@ -10,12 +10,14 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// certificateWarningPeriod is how long before the public certificate expires the warnings begin.
+// certificateWarningPeriod is how long before the public certificate expires the node starts to warn.
 const certificateWarningPeriod = 14 * 24 * time.Hour
 
-// certificateProblem describes a problem with the public certificate, or returns "". It counts in days, so the text changes daily. A
-// node keeps running with an expired certificate: it still works behind a proxy that does not check it, and all nodes would stop at
-// once.
+// certificateProblem describes a problem with the public certificate, or returns "" if there is none. The description
+// counts in days, so it changes daily.
+//
+// A node keeps running with an expired certificate, because it still works behind a proxy that does not verify the
+// certificate, and because otherwise all nodes would stop at once.
 func (l *liveSettings) certificateProblem(now time.Time) string {
 	pair := l.certificate.Load()
 	if pair == nil {
@@ -33,7 +35,8 @@ func (l *liveSettings) certificateProblem(now time.Time) string {
 	return ""
 }
 
-// watchCertificate loads a renewed certificate, and logs each new problem, until ctx ends.
+// watchCertificate reloads the public certificate every minute and logs each new problem with it, until ctx is
+// canceled.
 func (l *liveSettings) watchCertificate(ctx context.Context, logger *slog.Logger) {
 	ticker := time.NewTicker(time.Minute)
 	defer ticker.Stop()
@@ -52,7 +55,8 @@ func (l *liveSettings) watchCertificate(ctx context.Context, logger *slog.Logger
 	}
 }
 
-// certificateGauge has no value where the public listener speaks plain HTTP.
+// certificateGauge exports the expiry time of the public certificate. It exports nothing if the public listener serves
+// plain HTTP.
 type certificateGauge struct{ *liveSettings }
 
 var certificateExpiry = prometheus.NewDesc("domicile_public_certificate_expiry_timestamp_seconds",
@@ -71,7 +75,7 @@ func (g certificateGauge) Collect(metrics chan<- prometheus.Metric) {
 	}
 }
 
-// checkCertificate is certificateProblem as a probe.
+// checkCertificate is a health probe that returns the result of certificateProblem as an error.
 func (l *liveSettings) checkCertificate() error {
 	if problem := l.certificateProblem(time.Now()); problem != "" {
 		return errors.New(problem)

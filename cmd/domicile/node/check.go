@@ -22,24 +22,25 @@ import (
 	"domicile/internal/seal"
 )
 
-// CheckResult is what Check found out about a configuration that Serve would start with.
+// CheckResult holds the node's identity, and any problems that do not prevent Serve from starting.
 type CheckResult struct {
 	Identity seal.Identity
 	Warnings []string
 }
 
-// Check builds the node of a configuration file as Serve does, but only probes the disk and the network, and leaves nothing behind.
-// Ports and the data directory's lock that a running node holds are not errors, because a node is checked before it is restarted.
+// Check assembles a node from a configuration file as Serve does, but only probes the disk and the network, and leaves
+// no files behind. It is not an error if a running node holds the ports or the lock of the data directory, because
+// nodes are checked before they are restarted.
 func Check(ctx context.Context, file string) (CheckResult, error) {
 	cfg, err := config.Load(file)
 	if err != nil {
 		return CheckResult{}, err
 	}
 	if _, err := os.Lstat(cfg.Traces.File); errors.Is(err, fs.ErrNotExist) && cfg.Traces.File != "" {
-		defer os.Remove(cfg.Traces.File) // assemble makes it
+		defer os.Remove(cfg.Traces.File) // created by assemble
 	}
 	export := exportSettings(cfg)
-	export.Logs = "" // the output is for the caller only
+	export.Logs = "" // do not export the logs of a check
 	n, err := assemble(ctx, cfg, export)
 	if err != nil {
 		return CheckResult{}, err
@@ -63,28 +64,28 @@ func Check(ctx context.Context, file string) (CheckResult, error) {
 	return CheckResult{identity, slices.Concat(n.warnings(time.Now()), export.Warnings, n.serviceWarnings(ctx))}, errors.Join(errs...)
 }
 
-// allowList is a key of the configuration that allows private networks.
+// allowList is a configuration key that allows private networks, together with its value.
 type allowList struct {
 	key      string
 	networks []netip.Prefix
 }
 
-// checkAllowLists reports the networks in allow_private that stay blocked anyway. A node still starts with such a list, as in earlier
-// releases.
+// checkAllowLists returns a message for each network in an allow_private list that remains blocked anyway. A node still
+// starts with such a list, for compatibility with earlier releases.
 func checkAllowLists(cfg config.Config) []string {
 	return findBlockedNetworks(cfg, allowList{"idp.allow_private", cfg.IdP.AllowPrivate}, allowList{"applications.allow_private", cfg.Applications.AllowPrivate},
 		allowList{"phone.allow_private", cfg.Phone.AllowPrivate})
 }
 
-// checkServiceAllowLists is checkAllowLists for the lists that Check only warns about. Earlier releases passed them, and the check runs before
-// every start.
+// checkServiceAllowLists is like checkAllowLists, but for the lists that Check only warns about. Earlier releases
+// accepted such entries, and since the check runs before every start, an error would stop existing nodes from starting.
 func checkServiceAllowLists(cfg config.Config) []string {
 	return findBlockedNetworks(cfg, allowList{"backup.s3.allow_private", cfg.Backup.S3.AllowPrivate}, allowList{"mail.oauth.allow_private", cfg.Mail.OAuth.AllowPrivate})
 }
 
 func findBlockedNetworks(cfg config.Config, lists ...allowList) (problems []string) {
 	if cfg.Dev {
-		return nil // calls loopback
+		return nil // dev mode allows loopback
 	}
 	for _, list := range lists {
 		for _, network := range list.networks {
@@ -97,7 +98,8 @@ func findBlockedNetworks(cfg config.Config, lists ...allowList) (problems []stri
 	return problems
 }
 
-// checkCanListen checks that an address is local and the port allowed. It uses UDP, which does not conflict with a running node.
+// checkCanListen checks that address is local and that the process may bind its port. It uses UDP, which does not
+// conflict with a running node.
 func checkCanListen(ctx context.Context, address string) error {
 	socket, err := new(net.ListenConfig).ListenPacket(ctx, "udp", address)
 	if errors.Is(err, syscall.EADDRINUSE) {
@@ -109,7 +111,8 @@ func checkCanListen(ctx context.Context, address string) error {
 	return socket.Close()
 }
 
-// checkWritable creates a file in a directory and removes it. If the directory does not exist yet, it checks the parent.
+// checkWritable checks that a file can be created in directory. If the directory does not exist yet, it checks the
+// parent.
 func checkWritable(directory string) error {
 	if _, err := os.Lstat(directory); errors.Is(err, fs.ErrNotExist) {
 		return checkWritable(filepath.Dir(directory))
@@ -121,8 +124,8 @@ func checkWritable(directory string) error {
 	return errors.Join(probe.Close(), os.Remove(probe.Name()))
 }
 
-// checkCanJoin refuses a node that would wait forever to become a member: it has no data, knows no other node, and does not bootstrap a
-// region alone.
+// checkCanJoin returns an error if the node would wait forever to join a cluster: it has no data, knows no other node,
+// and is not configured to bootstrap a region alone.
 func checkCanJoin(cfg config.Config) error {
 	if peers := cfg.Peer; hasData(cfg) || peers.BootstrapExpect == 1 || len(peerAddresses(peers)) > 1 {
 		return nil
@@ -136,14 +139,14 @@ func hasData(cfg config.Config) bool {
 	return err == nil
 }
 
-// peerAddresses returns the addresses of all nodes that a configuration names, this one included.
+// peerAddresses returns the distinct addresses of all configured nodes, including this one.
 func peerAddresses(peers config.Peer) []string {
 	all := append([]string{peers.Advertise}, peers.Seeds...)
 	slices.Sort(all)
 	return slices.Compact(all)
 }
 
-// warnings lists problems that do not keep Serve from starting.
+// warnings returns the problems that do not prevent Serve from starting.
 func (n *node) warnings(now time.Time) []string {
 	var found []string
 	if problem := n.keys.live.certificateProblem(now); problem != "" {
@@ -152,7 +155,8 @@ func (n *node) warnings(now time.Time) []string {
 	if err := checkNoAuthorityKey(n.cfg); err != nil {
 		found = append(found, err.Error())
 	}
-	// It may still join: a region that has shrunk keeps its bootstrap_expect.
+	// This is only a warning, because the node can still join. A region that has shrunk keeps its original
+	// bootstrap_expect.
 	if listed, wanted := len(peerAddresses(n.cfg.Peer)), n.cfg.Peer.BootstrapExpect; listed < wanted && !hasData(n.cfg) {
 		found = append(found, fmt.Sprintf("this node can join a region, but not begin a new one: peer.bootstrap_expect is %d, but "+
 			"peer.seeds and peer.advertise name %d nodes", wanted, listed))
@@ -169,8 +173,8 @@ func (n *node) warnings(now time.Time) []string {
 	return found
 }
 
-// serviceWarnings lists problems with the backup location and with the mail server's token endpoint. Their outage must not keep a node
-// from starting, so they are checked at the same time, with a timeout.
+// serviceWarnings returns problems with the backup location and with the mail server's token endpoint. An outage of
+// either must not prevent a node from starting, so they are checked concurrently and with a timeout.
 func (n *node) serviceWarnings(ctx context.Context) []string {
 	var location, volume, mail string
 	var checks sync.WaitGroup
@@ -191,7 +195,8 @@ func (n *node) serviceWarnings(ctx context.Context) []string {
 	return slices.DeleteFunc(append(checkServiceAllowLists(n.cfg), location, volume, mail), func(s string) bool { return s == "" })
 }
 
-// mailOAuthWarning says why the node may not call mail.oauth.token_url, or returns "". It does not call it.
+// mailOAuthWarning returns the reason why the node is not allowed to call mail.oauth.token_url, or "" if it is allowed.
+// It does not send a request to the URL.
 func mailOAuthWarning(ctx context.Context, cfg config.Config) string {
 	oauth := cfg.Mail.OAuth
 	address, err := url.Parse(oauth.TokenURL)

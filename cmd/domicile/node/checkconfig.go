@@ -13,8 +13,8 @@ import (
 	"domicile/internal/telemetry"
 )
 
-// CheckConfig finds the errors that lie in a configuration file itself, on a machine that has none of the files that it names.
-// It builds the node as Serve does, with throwaway keys in a temporary directory. It opens no connection and runs no command.
+// CheckConfig validates a configuration file on its own, without needing the files that it refers to. It assembles the
+// node as Serve does, with throwaway keys in a temporary directory. It opens no connections and runs no commands.
 func CheckConfig(ctx context.Context, file string) error {
 	cfg, err := config.Load(file)
 	if err != nil {
@@ -35,7 +35,8 @@ func CheckConfig(ctx context.Context, file string) error {
 	return n.close()
 }
 
-// useThrowawayKeys points the files that a node needs to new ones in dir, and leaves out those that it can do without.
+// useThrowawayKeys generates the files that a node requires in dir and points cfg to them. It clears the paths of
+// optional files.
 func useThrowawayKeys(cfg *config.Config, dir string) error {
 	ca, caKey, err := seal.NewAuthority(cfg.Region, time.Now())
 	if err != nil {
@@ -54,7 +55,7 @@ func useThrowawayKeys(cfg *config.Config, dir string) error {
 	cfg.Peer.CAFile, cfg.Peer.CertificateFile = write("ca.pem", ca), write("node.pem", certificate)
 	cfg.Peer.KeyFile = write("node.key", []byte(key.Reveal()))
 	cfg.KeyringFile, cfg.KeyringCommand = write("keyring.json", seal.GenerateKeyring().Encode()), nil
-	secret := write("secret", []byte(strings.Repeat("A", 32))) // Valid base64, as the phone webhook needs.
+	secret := write("secret", []byte(strings.Repeat("A", 32))) // The phone webhook requires valid base64.
 	for _, file := range []*string{&cfg.Mail.PasswordFile, &cfg.Mail.OAuth.ClientSecretFile, &cfg.Backup.S3.SecretKeyFile, &cfg.Phone.SecretFile} {
 		if *file != "" {
 			*file = secret

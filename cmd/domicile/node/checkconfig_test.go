@@ -9,7 +9,7 @@ import (
 	"domicile/cmd/domicile/node/config"
 )
 
-// missingFiles names a file in every key that takes one. None of them exists.
+// missingFiles is a configuration in which every key that takes a file refers to one that does not exist.
 const missingFiles = `region: us
 regions: [{id: us, url: "https://127.0.0.1"}]
 data_dir: /missing/data
@@ -56,7 +56,7 @@ func TestCheckConfig_findsErrorsInKeysValuesAndServices(t *testing.T) {
 	for want, change := range map[string][2]string{
 		"pasword_file":       {"password_file", "pasword_file"},
 		"backup.to":          {"s3://bucket", "bucket"},
-		"plain mail address": {"a@example.com", "Zoë@ä.example"}, // Only building the mail sender finds this.
+		"plain mail address": {"a@example.com", "Zoë@ä.example"}, // This error is detected only when the email sender is created.
 	} {
 		err := CheckConfig(t.Context(), writeConfig(t, strings.Replace(missingFiles, change[0], change[1], 1)))
 		if err == nil || !strings.Contains(err.Error(), want) {

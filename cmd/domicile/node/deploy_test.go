@@ -32,7 +32,7 @@ func writeFile(t *testing.T, name string, content []byte) {
 	}
 }
 
-// writeRegionKeys writes the CA, the key ring and the certificate of node us-1 of a new region us into dir.
+// writeRegionKeys writes the CA, the key ring and the certificate of node us-1 for a new region us into dir.
 func writeRegionKeys(t *testing.T, dir string) {
 	t.Helper()
 	ca, caKey, err := seal.NewAuthority("us", time.Now())
@@ -50,7 +50,8 @@ func writeRegionKeys(t *testing.T, dir string) {
 	}
 }
 
-// exportedMetrics returns what the binary exports, by name: the labels of each metric, histograms under their three names.
+// exportedMetrics returns the labels of each metric that a node exports, by metric name. Histograms also appear under
+// their _bucket, _sum and _count names.
 func exportedMetrics(t *testing.T) map[string][]string {
 	t.Helper()
 	p := newTestNode(t)
@@ -60,7 +61,8 @@ func exportedMetrics(t *testing.T) map[string][]string {
 	return metricLabels(n.registry)
 }
 
-// metricLabels reads descriptions, which are there before the first event; they have no other way to tell name and labels.
+// metricLabels returns the labels of each metric in registry. It uses descriptors, which exist before the first sample,
+// and parses their string form, because they expose their name and labels in no other way.
 func metricLabels(registry *prometheus.Registry) map[string][]string {
 	descriptions := make(chan *prometheus.Desc)
 	go func() { registry.Describe(descriptions); close(descriptions) }()
@@ -83,7 +85,8 @@ var (
 	labelUse   = regexp.MustCompile(`(\w+)(?:=~?|![=~])"|by \(([^)]*)\)`)
 )
 
-// checkQuery checks that a query asks for metrics that there are, by labels that they or the scrape job give them.
+// checkQuery checks that a query uses only existing metrics, and only labels that those metrics or the scrape job
+// provide.
 func checkQuery(t *testing.T, source, query string, known map[string][]string) {
 	t.Helper()
 	labels := []string{"region", "instance", "job", "le", "__name__", "cluster", "namespace", "domicile_cluster"}
@@ -109,7 +112,8 @@ func checkQuery(t *testing.T, source, query string, known map[string][]string) {
 	}
 }
 
-// The rules and the dashboard ask for what there is, and each alert is tested, and explained in docs/monitoring.md, which has no others.
+// The Prometheus rules and the dashboard must use only existing metrics. Every alert must have a test, and
+// docs/monitoring.md must document exactly these alerts.
 func TestDeploy_prometheusAndGrafana(t *testing.T) {
 	known := exportedMetrics(t)
 	if known["domicile_raft_fsm_saturation_ratio_bucket"] == nil || known["domicile_storage_stalls_total"] == nil {
@@ -139,7 +143,8 @@ func TestDeploy_prometheusAndGrafana(t *testing.T) {
 			checkQuery(t, panel.Title, target.Expr, known)
 		}
 	}
-	// The Prometheus Operator renames a label that it sets itself. The chart and the dashboard undo that only for endpoint.
+	// The Prometheus Operator renames any label that it also sets itself. The chart and the dashboard undo this only
+	// for the label "endpoint".
 	for name, labels := range known {
 		for _, reserved := range []string{"cluster", "domicile_cluster", "namespace", "service", "pod", "container", "job", "instance", "region"} {
 			if slices.Contains(labels, reserved) {
@@ -149,7 +154,8 @@ func TestDeploy_prometheusAndGrafana(t *testing.T) {
 	}
 }
 
-// checkAlertsDocumented compares the alerts with the table of docs/monitoring.md, whose rows have a meaning and what to do.
+// checkAlertsDocumented checks that the table in docs/monitoring.md lists exactly the given alerts, each with a meaning
+// and an action.
 func checkAlertsDocumented(t *testing.T, alerts []string) {
 	t.Helper()
 	var explained []string
@@ -166,7 +172,8 @@ func checkAlertsDocumented(t *testing.T, alerts []string) {
 	}
 }
 
-// checkAlertsTested checks that each alert fires in a case for promtool, and that no case names another: a misspelt one is always quiet.
+// checkAlertsTested checks that each alert fires in a promtool test case. It also checks that no case refers to an
+// unknown alert, because a misspelled alert would never fire.
 func checkAlertsTested(t *testing.T, alerts []string) {
 	t.Helper()
 	var file struct {

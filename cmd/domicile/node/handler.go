@@ -19,8 +19,8 @@ import (
 	"domicile/internal/egress"
 )
 
-// providerPorts returns the ports that the region's settings allow for identity providers; none while the node does not know the
-// settings.
+// providerPorts returns the ports that the region's settings allow for identity providers, or nil if the node cannot
+// read the settings yet.
 func providerPorts(node state.Viewer) []uint16 {
 	view, err := node.View(context.Background(), state.Local())
 	if err != nil {
@@ -70,8 +70,8 @@ func newServices(cfg config.Config, k keys, o *observability, node *cluster.Node
 	return all, handler, err
 }
 
-// applicationEgressConfig is the HTTP client for the operator's applications. No request waits for a logout call, so only the job's timeout
-// applies.
+// applicationEgressConfig returns the HTTP client configuration for calls to the operator's applications. No incoming
+// request waits for a logout call, so only the job's timeout applies.
 func applicationEgressConfig(cfg config.Config, agent string) egress.Config {
 	return egress.Config{
 		AllowPrivate: cfg.Applications.AllowPrivate, AllowPorts: cfg.Applications.AllowPorts, AllowLoopback: cfg.Dev, AllowHTTP: cfg.Dev,
@@ -79,8 +79,8 @@ func applicationEgressConfig(cfg config.Config, agent string) egress.Config {
 	}
 }
 
-// newPhoneSender returns the sender of text messages, or nil if none is configured. The operator chose the address, so its port is
-// allowed.
+// newPhoneSender returns the sender for text messages, or nil if none is configured. The webhook's port is always
+// allowed, because the operator configured it.
 func newPhoneSender(cfg config.Config, k keys, agent string) (phone.Sender, error) {
 	address, err := url.Parse(cfg.Phone.Webhook)
 	if err != nil || cfg.Phone.Webhook == "" {
@@ -91,7 +91,8 @@ func newPhoneSender(cfg config.Config, k keys, agent string) (phone.Sender, erro
 	return phone.NewWebhook(cfg.Phone.Webhook, k.phoneSecret, egress.New(clientConfig), time.Now)
 }
 
-// egressConfigForURL is the HTTP client for one configured address, including its port.
+// egressConfigForURL returns the HTTP client configuration for a URL that the operator configured. It allows the URL's
+// port.
 func egressConfigForURL(cfg config.Config, kind egress.Kind, address *url.URL, private []netip.Prefix) egress.Config {
 	clientConfig := egress.Config{Kind: kind, AllowPrivate: private, AllowLoopback: cfg.Dev, AllowHTTP: cfg.Dev}
 	if port, err := strconv.ParseUint(address.Port(), 10, 16); err == nil {

@@ -7,7 +7,8 @@ import (
 	"domicile/cmd/domicile/node/config"
 )
 
-// The way out would end a logout before the job does: its defaults are for callers for whom somebody waits.
+// The HTTP client's default timeouts are meant for interactive requests, and would cancel a logout call before the
+// job's own timeout does.
 func TestApplicationEgressConfig_usesLogoutTimeout(t *testing.T) {
 	cfg := applicationEgressConfig(config.Config{}, "")
 	if cfg.HeaderTimeout < jobs.LogoutTimeout || cfg.TotalTimeout < jobs.LogoutTimeout {

@@ -21,7 +21,7 @@ import (
 	"domicile/oidc"
 )
 
-// newEmailSender returns the mail sender, or nil if no mail server is configured.
+// newEmailSender returns the email sender, or nil if no mail server is configured.
 func newEmailSender(cfg config.Config, k keys, node *cluster.Node) (*mail.Sender, error) {
 	if cfg.Mail.SMTP == "" {
 		return nil, nil
@@ -38,7 +38,7 @@ func newEmailSender(cfg config.Config, k keys, node *cluster.Node) (*mail.Sender
 	})
 }
 
-// newMailOAuth returns the token source for the mail server, or nil if it takes a password.
+// newMailOAuth returns the OAuth token source for the mail server, or nil if OAuth is not configured.
 func newMailOAuth(cfg config.Config, k keys) (*mail.OAuth, error) {
 	oauth := &cfg.Mail.OAuth
 	if oauth.TokenURL == "" {
@@ -54,12 +54,12 @@ func newMailOAuth(cfg config.Config, k keys) (*mail.OAuth, error) {
 	}, nil
 }
 
-// defaultEmailLanguage returns the language of mails that are not requested from a browser.
+// defaultEmailLanguage returns the language of emails that are not triggered from a browser.
 func defaultEmailLanguage(cfg config.Config) *ui.Language {
 	return ui.New().LanguageFor(cfg.Mail.Language, "")
 }
 
-// newScheduler creates the scheduler of the leader's jobs. The caller must run it.
+// newScheduler creates the scheduler for the leader's background jobs. The caller must run it.
 func newScheduler(cfg config.Config, k keys, o *observability, node *cluster.Node, s *services.Services, backups *backups) (*jobs.Scheduler, error) {
 	sender, err := newEmailSender(cfg, k, node)
 	if err != nil {

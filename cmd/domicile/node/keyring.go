@@ -13,10 +13,10 @@ import (
 	"domicile/internal/textfile"
 )
 
-// keyringCommandTimeout leaves the clients of key services time for their own retries; they wait a minute for each try.
+// keyringCommandTimeout gives key service clients time for their own retries, each of which can take a minute.
 const keyringCommandTimeout = 4 * time.Minute
 
-// loadKeyring reads the key ring from its file, or from what its command prints.
+// loadKeyring reads the key ring from keyring_file, or from the output of keyring_command.
 func loadKeyring(ctx context.Context, cfg config.Config) (*seal.Keyring, error) {
 	if len(cfg.KeyringCommand) == 0 {
 		return seal.LoadKeyring(cfg.KeyringFile)
@@ -36,7 +36,7 @@ func runKeyringCommand(ctx context.Context, command []string) ([]byte, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, keyringCommandTimeout, fmt.Errorf("no answer within %s", keyringCommandTimeout))
 	defer cancel()
 	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
-	cmd.Stderr = os.Stderr // its own error message is the most useful
+	cmd.Stderr = os.Stderr // the command's own error message is the most useful one
 	out, err := cmd.StdoutPipe()
 	if err == nil {
 		err = cmd.Start()
@@ -44,7 +44,7 @@ func runKeyringCommand(ctx context.Context, command []string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer context.AfterFunc(ctx, func() { _ = out.Close() })() // a child of the command may hold it open
+	defer context.AfterFunc(ctx, func() { _ = out.Close() })() // a child process of the command may keep the pipe open
 	text, err := textfile.ReadFrom(out, "its output")
 	_ = out.Close()
 	return text, cmp.Or(context.Cause(ctx), err, cmd.Wait())

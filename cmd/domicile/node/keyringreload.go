@@ -13,21 +13,23 @@ import (
 )
 
 const (
-	// keyringInterval is how often the key ring's file is read.
+	// keyringInterval is how often the key ring file is read.
 	keyringInterval = 2 * time.Second
-	// maxKeyringInterval limits the growing wait after a refusal. Each attempt may ask every node and read the backups.
+	// maxKeyringInterval caps the backoff after a key ring is rejected. Each attempt may query every node and read the
+	// backups.
 	maxKeyringInterval = time.Minute
 )
 
-// keyringReloads connects watchKeyring with the rest of the node.
+// keyringReloads passes reload requests to watchKeyring, and the last error back to the rest of the node.
 type keyringReloads struct {
-	requests chan struct{} // of capacity 1
-	lastErr  atomic.Value  // string: why the last reload failed, or ""
+	requests chan struct{} // buffered, with capacity 1
+	lastErr  atomic.Value  // string; the error of the last reload, or "" if it succeeded
 }
 
 func newKeyringReloads() *keyringReloads { return &keyringReloads{requests: make(chan struct{}, 1)} }
 
-// request starts a reload without waiting for it. A key service may take minutes, and must not hold up other settings.
+// request triggers a reload without waiting for it. A key service may take minutes to respond, and must not delay the
+// reload of other settings.
 func (r *keyringReloads) request() {
 	select {
 	case r.requests <- struct{}{}:
@@ -35,14 +37,15 @@ func (r *keyringReloads) request() {
 	}
 }
 
-// lastError returns why the node does not use the key ring that its file or command has now, or "".
+// lastError returns the reason why the last reload of the key ring failed, or "" if it succeeded.
 func (r *keyringReloads) lastError() string {
 	msg, _ := r.lastErr.Load().(string)
 	return msg
 }
 
-// watchKeyring reloads the key ring until ctx ends. A file is read periodically. A command may cost money or need a
-// fresh credential, so it runs only on request, and again while the region is not ready for its key ring.
+// watchKeyring reloads the key ring until ctx is canceled. A key ring file is polled. A key ring command may cost money
+// or need a fresh credential, so it runs only on request, and is repeated only while the region is not ready for the
+// new key ring.
 func (n *node) watchKeyring(ctx context.Context) {
 	reloads, fromFile := n.keys.reloads, len(n.cfg.KeyringCommand) == 0
 	interval, retrying := keyringInterval, false
@@ -76,7 +79,8 @@ func (n *node) watchKeyring(ctx context.Context) {
 	}
 }
 
-// reportKeyring records the result of a reload. It logs a refusal once, and again on each request.
+// reportKeyring records the result of a reload. It logs an error when the error first occurs, and again for each
+// explicit reload request.
 func (n *node) reportKeyring(err error, loaded, requested bool) {
 	reloads, ring := n.keys.reloads, n.keys.keyring
 	previous := reloads.lastError()
@@ -93,14 +97,14 @@ func (n *node) reportKeyring(err error, loaded, requested bool) {
 	}
 }
 
-// replaceKeyring switches the node to another key ring, unless that could lock it or its peers out of data. Additional
-// keys never do.
+// replaceKeyring switches the node to the key ring next, unless that could leave this node or its peers unable to
+// decrypt data. Adding keys is always safe.
 func (n *node) replaceKeyring(ctx context.Context, next *seal.Keyring) error {
 	ring, nextIDs := n.keys.keyring, next.IDs()
 	dropped := slices.DeleteFunc(ring.IDs(), func(id string) bool { return slices.Contains(nextIDs, id) })
 	activates := next.ActiveID() != ring.ActiveID()
 	if activates || len(dropped) > 0 {
-		// This is the report behind pki rotate-keyring --status, so the node and the command never disagree.
+		// "pki rotate-keyring --status" uses the same report, so the node and the command always agree.
 		operator := api.Call{Caller: api.Caller{Authority: api.Operator}}
 		region, err := api.Run(ctx, n.services.Console, api.Do.GetResidency, operator, api.None{})
 		if err != nil {
@@ -115,14 +119,15 @@ func (n *node) replaceKeyring(ctx context.Context, next *seal.Keyring) error {
 		}
 	}
 	ring.Replace(next)
-	// This file is otherwise written only every few minutes, and its key may be dropped before that.
+	// Re-encrypt the file of call counts now. It is otherwise written only every few minutes, and its key might be
+	// dropped before then.
 	if err := n.saveCalls(); err != nil {
 		n.logger.Warn("save the count of destinations", "error", err)
 	}
 	return nil
 }
 
-// checkDropped returns an error if one of the keys may still be needed.
+// checkDropped returns an error if any of the dropped keys may still be needed.
 func checkDropped(usage api.Keyring, dropped []string) error {
 	for _, key := range usage.Keys {
 		if key.Unused || !slices.Contains(dropped, key.ID) {
@@ -147,8 +152,9 @@ func checkDropped(usage api.Keyring, dropped []string) error {
 	return nil
 }
 
-// checkActivation returns an error if another node might not open what this one seals with a key. If a node already seals
-// with it, a refusal would protect nobody, and could keep this node from opening that node's data.
+// checkActivation returns an error if another node might be unable to decrypt data that this node encrypts with key. If
+// another node already uses the key as its active key, it returns nil: rejecting the key would protect nothing, and
+// could prevent this node from decrypting that node's data.
 func checkActivation(nodes []api.NodeReport, self, key string) error {
 	var lacking, unreachable []string
 	for _, node := range nodes {

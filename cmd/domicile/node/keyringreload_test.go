@@ -13,7 +13,7 @@ import (
 	"domicile/internal/seal"
 )
 
-// serveWithReload is serve with the goroutine that reloads. The function that it returns sends SIGHUP.
+// serveWithReload is like serve, but also starts the reload goroutine. The returned function simulates SIGHUP.
 func (p *testNode) serveWithReload() (*node, *logBuffer, func()) {
 	n, log := p.serve()
 	signals, done := make(chan os.Signal), make(chan struct{})

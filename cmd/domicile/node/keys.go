@@ -15,27 +15,27 @@ import (
 	"domicile/internal/ui"
 )
 
-// keys are the secrets of a node, as its files have them.
+// keys holds the secrets that a node loads from its files.
 type keys struct {
 	credentials      *seal.PeerCredentials
-	keyring          *seal.Keyring // its keys are replaced by a reload
+	keyring          *seal.Keyring // updated in place on reload
 	reloads          *keyringReloads
-	mailPassword     seal.Secret // of the mail server, zero for none
-	mailClientSecret seal.Secret // for tokens of the mail server, zero for none
-	phoneSecret      seal.Secret // of the telephone webhook, zero for none
-	backupSecret     seal.Secret // of the backups' bucket, zero for none
+	mailPassword     seal.Secret // SMTP password; zero if not configured
+	mailClientSecret seal.Secret // OAuth client secret for SMTP; zero if not configured
+	phoneSecret      seal.Secret // signing secret for the phone webhook; zero if not configured
+	backupSecret     seal.Secret // secret key for the backup bucket; zero if not configured
 	live             *liveSettings
 }
 
-// liveSettings holds the settings that a running node reloads from its files.
+// liveSettings holds the settings that a running node can reload from its files.
 type liveSettings struct {
-	operator         atomic.Pointer[[32]byte] // SHA-256 of the operator's token; zero refuses everybody
+	operator         atomic.Pointer[[32]byte] // SHA-256 hash of the operator token; if zero, no token is accepted
 	certificate      atomic.Pointer[tls.Certificate]
 	certificateFiles atomic.Pointer[keyPairFiles]
 	brand            atomic.Pointer[ui.Brand]
 }
 
-// keyPairFiles are the files of the public listener's certificate.
+// keyPairFiles holds the paths of the public listener's certificate and private key.
 type keyPairFiles struct{ certificate, key string }
 
 func loadKeys(ctx context.Context, cfg config.Config) (keys, error) {
@@ -72,7 +72,7 @@ func loadKeys(ctx context.Context, cfg config.Config) (keys, error) {
 	return k, errors.Join(k.live.loadOperatorToken(cfg), k.live.loadCertificate(cfg), k.live.loadBrand(cfg))
 }
 
-// minOperatorToken rejects values that cannot be a token. It is low because existing regions have short tokens.
+// minOperatorToken is the minimum length of an operator token. It is low because existing regions have short tokens.
 const minOperatorToken = 4
 
 func (l *liveSettings) loadOperatorToken(cfg config.Config) error {
@@ -91,7 +91,8 @@ func (l *liveSettings) loadOperatorToken(cfg config.Config) error {
 	return nil
 }
 
-// loadCertificate reads the pair of the public listener; there is none where it speaks plain HTTP.
+// loadCertificate loads the certificate and key of the public listener. It stores nil if the listener serves plain
+// HTTP.
 func (l *liveSettings) loadCertificate(cfg config.Config) error {
 	if cfg.TLSCertificateFile == "" {
 		l.certificate.Store(nil)
@@ -123,8 +124,8 @@ func (f keyPairFiles) load() (*tls.Certificate, error) {
 	return &pair, nil
 }
 
-// reloadCertificate loads a public certificate whose files were replaced. While only one of the two files is new, the current
-// certificate stays.
+// reloadCertificate reads the public certificate from its files again. If they are not a valid pair, for example
+// because only one has been replaced so far, it keeps the current certificate.
 func (l *liveSettings) reloadCertificate() {
 	files := l.certificateFiles.Load()
 	if files == nil || l.certificate.Load() == nil {
@@ -135,7 +136,7 @@ func (l *liveSettings) reloadCertificate() {
 	}
 }
 
-// loadBrand reads the logo, and applies it with the other brand settings.
+// loadBrand reads the logo and applies it together with the other brand settings.
 func (l *liveSettings) loadBrand(cfg config.Config) error {
 	choices := cfg.Brand.Choices()
 	if cfg.Brand.Logo != "" {
@@ -160,7 +161,7 @@ func (l *liveSettings) loadBrand(cfg config.Config) error {
 
 func (l *liveSettings) operatorHash() [32]byte { return *l.operator.Load() }
 
-// tlsConfig returns the configuration of the public listener, nil for plain HTTP.
+// tlsConfig returns the TLS configuration of the public listener, or nil for plain HTTP.
 func (l *liveSettings) tlsConfig() *tls.Config {
 	if l.certificate.Load() == nil {
 		return nil

@@ -16,8 +16,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// OpenBackups returns the backup location of a configuration, and the key ring that opens its backups. It needs no running node, and of the
-// node's files only the peer certificate, the key ring and the bucket's key.
+// OpenBackups returns the store for the configured backup location, and the key ring that decrypts its backups. It does
+// not need a running node, and reads only the peer credentials, the key ring and the bucket's secret key.
 func OpenBackups(ctx context.Context, cfg config.Config) (*backup.Store, *seal.Keyring, error) {
 	if cfg.Backup.To == "" {
 		return nil, nil, errors.New("the configuration names no backup location in backup.to")
@@ -66,14 +66,14 @@ func newBackupLocation(cfg config.Config, secret seal.Secret) (backup.Location, 
 		return nil, err
 	}
 	client := egressConfigForURL(cfg, egress.ToBackup, address, s3.AllowPrivate)
-	client.HeaderTimeout, client.TotalTimeout, client.MaxBody = time.Minute, time.Hour, math.MaxInt64-1 // A backup is one response.
+	client.HeaderTimeout, client.TotalTimeout, client.MaxBody = time.Minute, time.Hour, math.MaxInt64-1 // A whole backup is downloaded in one response.
 	return backup.NewBucket(backup.BucketConfig{
 		Endpoint: s3.Endpoint, Name: name, Prefix: prefix, Region: s3.Location, AccessKey: s3.AccessKey, SecretKey: secret.Reveal(),
 		Role: bucketRole(s3), Transport: egress.New(client).HTTP().Transport,
 	})
 }
 
-// bucketRole returns the bucket's role, or nil if it has static keys.
+// bucketRole returns the role that is used to access the bucket, or nil if static keys are used.
 func bucketRole(s3 config.S3) *backup.Role {
 	if s3.Role == "" {
 		return nil
@@ -81,7 +81,7 @@ func bucketRole(s3 config.S3) *backup.Role {
 	return &backup.Role{Source: s3.Role, Endpoint: s3.RoleEndpoint, Region: s3.Location}
 }
 
-// roleHost returns the host that provides the role's credentials, or "" if none is called.
+// roleHost returns the host that provides the role's credentials, or "" if there is none.
 func roleHost(s3 config.S3) string {
 	if role := bucketRole(s3); role != nil {
 		if u, err := role.URL(); err == nil {

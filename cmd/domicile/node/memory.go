@@ -10,7 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// newMemoryGauge says how much memory this process may use.
+// newMemoryGauge returns a gauge for the memory limit of this process.
 func newMemoryGauge() prometheus.Collector {
 	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "domicile_memory_limit_bytes",
@@ -18,7 +18,8 @@ func newMemoryGauge() prometheus.Collector {
 	}, func() float64 { return memoryLimit(os.ReadFile) })
 }
 
-// memoryLimit returns the lowest limit of this process: the cgroup's, or those above it, and the machine's memory.
+// memoryLimit returns the lowest of the machine's total memory and the limits of this process's cgroup and its
+// ancestors, in bytes. It returns 0 if none is known.
 func memoryLimit(read func(string) ([]byte, error)) float64 {
 	limit := math.Inf(1)
 	if text, err := read("/proc/meminfo"); err == nil {
@@ -38,7 +39,7 @@ func memoryLimit(read func(string) ([]byte, error)) float64 {
 	}
 	for {
 		text, err := read("/sys/fs/cgroup" + group + "/memory.max")
-		if groupLimit, parseErr := strconv.ParseFloat(string(bytes.TrimSpace(text)), 64); err == nil && parseErr == nil { // else "max"
+		if groupLimit, parseErr := strconv.ParseFloat(string(bytes.TrimSpace(text)), 64); err == nil && parseErr == nil { // the file contains "max" if there is no limit
 			limit = min(limit, groupLimit)
 		}
 		if group == "" {

@@ -55,7 +55,7 @@ func readPanels(t *testing.T) []panel {
 	return dashboard.Panels
 }
 
-// ruleTestFiles returns the files of test cases for promtool.
+// ruleTestFiles returns the paths of the promtool test files.
 func ruleTestFiles(t *testing.T) []string {
 	t.Helper()
 	files, err := filepath.Glob("../../../deploy/prometheus/*_test.yaml")
@@ -90,7 +90,7 @@ func TestRules_neverAggregateAcrossClusters(t *testing.T) {
 	grouping := regexp.MustCompile(`\bby \([^)]*\)`)
 	for _, rule := range readRules(t) {
 		if strings.HasSuffix(rule.Record, "node") {
-			continue // These rules find the clusters.
+			continue // These rules map nodes to clusters.
 		}
 		for _, by := range grouping.FindAllString(rule.Expr, -1) {
 			if !strings.Contains(by, "instance") && (!strings.Contains(by, "domicile_cluster") || !strings.Contains(rule.Expr, "domicile:node")) {
@@ -135,8 +135,8 @@ func TestDashboard_panelsDoNotOverlap(t *testing.T) {
 	}
 }
 
-// Every query runs on one node's series, labelled as by the Prometheus Operator. In the region us, the node is of cluster b. In
-// the region old, it is of a release that does not report its cluster.
+// Every query is run against the series of a single node, labeled as the Prometheus Operator would. In the region "us",
+// the node belongs to cluster b. In the region "old", it runs a release that does not report its cluster.
 func TestDashboard_showsOnlyTheSelectedCluster(t *testing.T) {
 	type object = map[string]any
 	series := []object{{"series": `domicile_cluster_info{region="us", instance="n", cluster_id="b"}`, "values": "1x5"}}

@@ -34,19 +34,20 @@ type node struct {
 	handler   http.Handler
 	cfg       config.Config
 	latest    config.Config // the last valid configuration that was read
-	active    settings      // what is in force
+	active    settings      // the settings currently in effect
 	keys      keys
 	cluster   *cluster.Node
 	scheduler *jobs.Scheduler
 	backups   *backups
 
-	countsSince time.Time // whom it calls
+	countsSince time.Time // when the node started counting outbound calls
 
 	public net.Listener
 	ops    *telemetry.Ops
 }
 
-// assemble builds the node without opening network or disk, so it finds every error in a configuration. The caller closes the node.
+// assemble builds a node without opening listeners or the data directory, which is enough to find all errors in the
+// configuration itself. The caller must close the node.
 func assemble(ctx context.Context, cfg config.Config, export telemetry.Settings) (_ *node, err error) {
 	n := &node{cfg: cfg, latest: cfg, active: newSettings(cfg)}
 	if n.keys, err = loadKeys(ctx, cfg); err != nil {
@@ -80,7 +81,8 @@ func assemble(ctx context.Context, cfg config.Config, export telemetry.Settings)
 	return n, nil
 }
 
-// Serve runs the node of a configuration file until ctx ends, then stops it in order. At SIGHUP it reads the file again.
+// Serve runs a node with the given configuration file until ctx is canceled, and then shuts it down gracefully. It
+// reloads the file on SIGHUP.
 func Serve(ctx context.Context, file string) (err error) {
 	hangUps := make(chan os.Signal, 1)
 	signal.Notify(hangUps, syscall.SIGHUP)
@@ -107,7 +109,7 @@ func Serve(ctx context.Context, file string) (err error) {
 	return n.run(ctx)
 }
 
-// open opens the disk and the listeners.
+// open opens the data directory and the listeners.
 func (n *node) open(ctx context.Context) error {
 	n.logger.Info("starting", "version", release.Version(), "commit", release.Commit())
 	if err := checkCanJoin(n.cfg); err != nil {
@@ -143,7 +145,8 @@ func (n *node) open(ctx context.Context) error {
 	return nil
 }
 
-// ready is the cluster's readiness, with the more useful reason if backups keep the region from bootstrapping.
+// ready returns an error if the cluster is not ready. If existing backups prevent the region from bootstrapping, it
+// returns that more specific error.
 func (n *node) ready() error {
 	if err := n.cluster.Ready(); err != nil {
 		return cmp.Or(n.backups.bootstrap.Err(), err)
@@ -151,12 +154,12 @@ func (n *node) ready() error {
 	return nil
 }
 
-// status is the answer of /status.
+// status is the response body of /status.
 type status struct {
 	Version string `json:"version"`
-	Build   string `json:"build"` // the binary's commit; "commit" is the log's
+	Build   string `json:"build"` // Git commit of the binary; "commit" is a position in the log
 	cluster.Status
-	PublicCertificate *time.Time `json:"public_certificate_expires,omitempty"` // absent for plain HTTP
+	PublicCertificate *time.Time `json:"public_certificate_expires,omitempty"` // omitted for plain HTTP
 }
 
 func (n *node) status() status {
@@ -170,7 +173,7 @@ func (n *node) status() status {
 	return s
 }
 
-// clusterConfig is what the configuration file says about the node's place in its cluster.
+// clusterConfig returns the cluster settings from the node's configuration.
 func clusterConfig(cfg config.Config, k keys) cluster.Config {
 	return cluster.Config{
 		DataDir: cfg.DataDir, Listen: cfg.Peer.Listen, Advertise: cfg.Peer.Advertise, Seeds: cfg.Peer.Seeds,
@@ -178,8 +181,8 @@ func clusterConfig(cfg config.Config, k keys) cluster.Config {
 	}
 }
 
-// ledgerDigest is the answer of /digest: nodes at the same seq and ledger time have the same digest, or one
-// of them is broken.
+// ledgerDigest is the response body of /digest. Nodes at the same seq and ledger time must have the same digest; if
+// they differ, one of them is corrupt.
 type ledgerDigest struct {
 	Seq    uint64 `json:"seq"`
 	Digest string `json:"digest"`
@@ -190,21 +193,22 @@ func currentDigest(node *cluster.Node) ledgerDigest {
 	return ledgerDigest{seq, digest}
 }
 
-// GOGC values. Records are many and long-lived, and requests allocate little, so the collector can run half as often as by default. Loading the
-// ledger creates hardly any garbage.
+// GOGC values. The heap consists of many long-lived records and requests allocate little, so the garbage collector can
+// run half as often as by default. It runs even less often during startup, because loading the ledger creates almost no
+// garbage.
 const (
 	servingGCPercent = 200
 	startupGCPercent = 500
 )
 
-// setGCPercent tunes the garbage collector, unless GOGC is set in the environment.
+// setGCPercent sets the garbage collection target, unless GOGC is set in the environment.
 func setGCPercent(percent int) {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(percent)
 	}
 }
 
-// listen opens the public listener; nil: it speaks plain HTTP.
+// listen opens the public listener. If tlsConfig is nil, the listener serves plain HTTP.
 func listen(cfg config.Config, tlsConfig *tls.Config) (net.Listener, error) {
 	listener, err := net.Listen("tcp", cfg.Listen)
 	if err != nil {
@@ -219,9 +223,16 @@ func listen(cfg config.Config, tlsConfig *tls.Config) (net.Listener, error) {
 	return listener, nil
 }
 
-// run serves until ctx ends. It stops in an order that clients do not notice: report not ready and keep serving for the drain delay;
-// transfer leadership; let requests finish; stop the node; and stop the operations listener last, so that an SRE can watch. Buffered
-// log entries are flushed first, while the other nodes are still up if the whole region stops, and again at the end.
+// run serves until ctx is canceled. It then shuts down in an order that clients do not notice:
+//
+//   - report not ready, and keep serving for the drain delay
+//   - transfer leadership
+//   - let pending requests finish
+//   - stop the cluster node
+//   - stop the operations listener last, so that the shutdown can be monitored
+//
+// Buffered log entries are flushed at the start, when the other nodes are still up even if the whole region is
+// stopping, and again at the end.
 func (n *node) run(ctx context.Context) error {
 	opsContext, stopOps := context.WithCancel(context.WithoutCancel(ctx))
 	defer stopOps()
@@ -284,11 +295,11 @@ func (n *node) run(ctx context.Context) error {
 	return group.Wait()
 }
 
-// flushTimeout is how long a stopping node waits to flush its buffered log entries. It equals a write's wait for a leader, but is for
-// all of them together, because the region may be down.
+// flushTimeout is how long a stopping node tries to flush its buffered log entries. It equals the time that one write
+// waits for a leader, but covers all entries together, because the region may be down.
 const flushTimeout = 5 * time.Second
 
-// flush writes the buffered entries of the organizations' logs.
+// flush writes buffered sync log and sign-in log entries to the ledger.
 func (n *node) flush(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, flushTimeout)
 	defer cancel()

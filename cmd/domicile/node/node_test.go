@@ -36,7 +36,7 @@ import (
 
 const operatorToken = "made-up-operator-token"
 
-// testNode is a folder with all that one node of region us needs.
+// testNode is a directory with all the files that one node of region us needs.
 type testNode struct {
 	t      *testing.T
 	dir    string
@@ -81,7 +81,7 @@ func (p *testNode) path(name string) string { return filepath.Join(p.dir, name) 
 
 func (p *testNode) configPath() string { return p.path("domicile.yaml") }
 
-// replaceInFile replaces a part of a file.
+// replaceInFile replaces the first occurrence of old in the named file.
 func (p *testNode) replaceInFile(name, old, new string) {
 	p.t.Helper()
 	text := readFile(p.t, p.path(name))
@@ -91,7 +91,7 @@ func (p *testNode) replaceInFile(name, old, new string) {
 	writeFile(p.t, p.path(name), bytes.Replace(text, []byte(old), []byte(new), 1))
 }
 
-// writeCertificate makes a certificate for 127.0.0.1 and its key.
+// writeCertificate writes a self-signed certificate for 127.0.0.1 and its private key.
 func (p *testNode) writeCertificate(name string, until time.Time) {
 	p.t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -114,7 +114,7 @@ func (p *testNode) writeCertificate(name string, until time.Time) {
 	writeFile(p.t, p.path(name+".key"), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private}))
 }
 
-// logBuffer is a log that can be read while it is written.
+// logBuffer is a log destination that is safe to read while it is being written.
 type logBuffer struct {
 	mu   sync.Mutex
 	text strings.Builder
@@ -132,7 +132,7 @@ func (l *logBuffer) String() string {
 	return l.text.String()
 }
 
-// serve runs the node as Serve does, with its log in the answer, until the test ends.
+// serve runs the node as Serve does until the test ends. It returns the node and its log.
 func (p *testNode) serve() (*node, *logBuffer) {
 	p.t.Helper()
 	cfg, err := config.Load(p.configPath())
@@ -161,7 +161,7 @@ func (p *testNode) serve() (*node, *logBuffer) {
 	return n, log
 }
 
-// callAPI sends a request to the public listener and returns the status and the certificate that it met.
+// callAPI sends an API request to the public listener, and returns the status code and the server's certificate.
 func (p *testNode) callAPI(token string) (int, *x509.Certificate) {
 	p.t.Helper()
 	resp, err := p.get("/api/v1/members", token, "")
@@ -172,7 +172,7 @@ func (p *testNode) callAPI(token string) (int, *x509.Certificate) {
 	return resp.StatusCode, resp.TLS.PeerCertificates[0]
 }
 
-// get sends a request to the public listener that may outlive the test.
+// get sends a request to the public listener. The request is not canceled when the test ends.
 func (p *testNode) get(path, token, accept string) (*http.Response, error) {
 	transport := &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, DisableKeepAlives: true}
 	request, err := http.NewRequestWithContext(context.WithoutCancel(p.t.Context()), http.MethodGet, "https://"+p.public+path, nil)
@@ -186,7 +186,7 @@ func (p *testNode) get(path, token, accept string) (*http.Response, error) {
 
 func (p *testNode) probe(path string) (int, string) {
 	p.t.Helper()
-	resp, err := http.Get("http://" + p.ops + path) //nolint:noctx // loopback
+	resp, err := http.Get("http://" + p.ops + path)
 	if err != nil {
 		p.t.Fatal(err)
 	}
@@ -198,7 +198,7 @@ func (p *testNode) probe(path string) (int, string) {
 	return resp.StatusCode, string(text)
 }
 
-// Check refuses the same configurations as serve, with the same words, and passes the others, also beside the running node.
+// Check must accept a valid configuration, and reject the same invalid ones as Serve.
 func TestCheck_rejectsSameConfigurationsAsServe(t *testing.T) {
 	for name, corrupt := range map[string]func(*testNode){
 		"log level of another":   func(p *testNode) { p.replaceInFile("domicile.yaml", "level: error", "level: warning") },
@@ -257,7 +257,7 @@ func TestCheck_rejectsSameConfigurationsAsServe(t *testing.T) {
 	}
 }
 
-// A region that has shrunk keeps its bootstrap_expect, and a node with a new disk joins it again.
+// A region that has shrunk keeps its bootstrap_expect, and a node with a new disk must still be able to rejoin it.
 func TestCheck_warnsIfFewerSeedsThanBootstrapExpect(t *testing.T) {
 	p := newTestNode(t)
 	p.replaceInFile("domicile.yaml", "seeds: ["+p.peer+"], bootstrap_expect: 1", `seeds: ["us-1:1", "us-2:1"], bootstrap_expect: 4`)
@@ -288,7 +288,7 @@ func TestCheck_succeedsWhileNodeIsRunning(t *testing.T) {
 	}
 }
 
-// After a stop the log is there to be read, and does not open with the keys of another region.
+// Check reads the log of a stopped node, and fails if the key ring cannot decrypt it.
 func TestCheck_rejectsKeyringThatCannotDecryptData(t *testing.T) {
 	p := newTestNode(t)
 	t.Run("run once", func(t *testing.T) {
@@ -313,7 +313,7 @@ func TestCheck_rejectsKeyringThatCannotDecryptData(t *testing.T) {
 	}
 }
 
-// A node that stops while its region has no leader yet writes what it recorded as soon as there is one.
+// If a node stops before its region has a leader, it flushes its buffered records as soon as a leader is elected.
 func TestRun_flushesOnShutdown(t *testing.T) {
 	var n *node
 	t.Run("run once", func(t *testing.T) {
@@ -338,7 +338,8 @@ func TestRun_flushesOnShutdown(t *testing.T) {
 	}
 }
 
-// A node that stops does not wait for those who wait for events; they get a whole answer, and ask another node.
+// Shutdown does not wait for clients that are waiting for events. They receive a complete response and can retry on
+// another node.
 func TestRun_shutdownEndsLongPollsAndStreams(t *testing.T) {
 	var start time.Time
 	results := make(chan error, 2)
@@ -374,7 +375,7 @@ func TestRun_shutdownEndsLongPollsAndStreams(t *testing.T) {
 	}
 }
 
-// reloadLogEntry is the line of the log that reload writes.
+// reloadLogEntry is the log entry that reload writes.
 type reloadLogEntry struct {
 	Level   string
 	Changed []string
@@ -396,7 +397,8 @@ func lastReloadLogEntry(t *testing.T, log *logBuffer) reloadLogEntry {
 	return r
 }
 
-// A reload takes over what a running node can, names the rest, and keeps what was for files that are broken.
+// A reload applies the settings that can change at run time, logs those that need a restart, and keeps the previous
+// values for invalid files.
 func TestReload(t *testing.T) {
 	p := newTestNode(t)
 	n, log := p.serve()
@@ -456,7 +458,7 @@ func TestReload(t *testing.T) {
 	}
 }
 
-// An expired public certificate is said everywhere, and takes no node out of the balancer.
+// An expired public certificate is reported by Check, /readyz, the metrics and the log, but the node stays ready.
 func TestCertificate_expiryIsReportedButNodeStaysReady(t *testing.T) {
 	p := newTestNode(t)
 	p.writeCertificate("public", time.Now().Add(-time.Hour))
@@ -490,7 +492,7 @@ func TestCertificate_expiryIsReportedButNodeStaysReady(t *testing.T) {
 	}
 }
 
-// Files are read as editors save them.
+// Files may have a byte order mark, CRLF line endings, trailing spaces, or UTF-16 encoding.
 func TestFiles_acceptEditorEncodings(t *testing.T) {
 	crlf := func(text []byte) []byte { return bytes.ReplaceAll(text, []byte("\n"), []byte(" \r\n")) }
 	for name, save := range map[string]func([]byte) []byte{
@@ -516,7 +518,7 @@ func TestFiles_acceptEditorEncodings(t *testing.T) {
 	}
 }
 
-// The members of /status that were released keep their meaning: commit is a place in the log, and no build.
+// Released fields of /status keep their meaning: "commit" is a position in the log, not the Git commit of the build.
 func TestStatus_keepsReleasedFields(t *testing.T) {
 	p := newTestNode(t)
 	p.serve()

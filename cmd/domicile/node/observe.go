@@ -17,7 +17,7 @@ import (
 	"domicile/internal/telemetry"
 )
 
-// observability is what every package reports to.
+// observability holds the logger, metrics registry and tracing that all packages share.
 type observability struct {
 	logger        *slog.Logger
 	level         *slog.LevelVar
@@ -26,7 +26,7 @@ type observability struct {
 	tracing       *telemetry.Tracing
 	export        telemetry.Settings
 	source        telemetry.Source
-	stopExporters []func(context.Context) error // flush and stop the exporters
+	stopExporters []func(context.Context) error // each flushes and stops an exporter
 }
 
 func newObservability(ctx context.Context, cfg config.Config, export telemetry.Settings, identity seal.Identity) (*observability, error) {
@@ -58,8 +58,9 @@ func newObservability(ctx context.Context, cfg config.Config, export telemetry.S
 	return o, nil
 }
 
-// exportSettings reads the environment only if the file asks for it. Platforms set OTEL_* variables for all their programs, and
-// data must not leave a node because it was upgraded.
+// exportSettings returns the telemetry export settings. It reads OTEL_* environment variables only if the configuration
+// enables them. Platforms set these variables for every program, and an upgrade alone must not cause data to leave a
+// node.
 func exportSettings(cfg config.Config) telemetry.Settings {
 	var getenv func(string) string
 	if cfg.OTelVariables {
@@ -70,7 +71,7 @@ func exportSettings(cfg config.Config) telemetry.Settings {
 	}, getenv)
 }
 
-// collectorNames names the destinations of telemetry for the residency report.
+// collectorNames returns the telemetry destinations for the residency report.
 func collectorNames(export telemetry.Settings) (names []string) {
 	for _, address := range []string{export.Logs, export.Metrics, export.Traces} {
 		if collector, err := egress.NewCollector(address); err == nil && address != "" {
@@ -80,7 +81,8 @@ func collectorNames(export telemetry.Settings) (names []string) {
 	return names
 }
 
-// exportMetrics sends metrics to a collector, if one is configured. All metrics must be registered, and their sources running.
+// exportMetrics starts sending metrics to a collector, if one is configured. Call it only after all metrics are
+// registered and their sources are running.
 func (o *observability) exportMetrics(ctx context.Context) error {
 	if o.export.Metrics == "" {
 		return nil
@@ -93,7 +95,7 @@ func (o *observability) exportMetrics(ctx context.Context) error {
 	return nil
 }
 
-// close flushes what is still buffered.
+// close flushes buffered telemetry and stops the exporters.
 func (o *observability) close() error {
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
 	defer cancel()

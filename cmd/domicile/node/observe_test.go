@@ -36,8 +36,8 @@ func newCollector(t *testing.T) *collector {
 
 func (c *collector) host() string { return c.Listener.Addr().String() }
 
-// runAndExport runs a node with more configuration, lets it produce each signal, and stops it. It returns the collectors that the
-// residency report allows.
+// runAndExport runs a node with additional configuration, makes it produce logs, metrics and traces, and stops it. It
+// returns the collectors that the residency report lists as allowed.
 func runAndExport(t *testing.T, configuration string, header http.Header) (allowed string) {
 	t.Run("node", func(t *testing.T) {
 		p := newTestNode(t)
@@ -132,7 +132,8 @@ func TestTelemetry_doesNotFollowRedirectToAnotherHost(t *testing.T) {
 
 func TestTraces_continueFromProxiesThatReplaceTheHeader(t *testing.T) {
 	c := newCollector(t)
-	// The ids are the bytes of "trace-of-a-proxy" and "its-span", so that they can be found in the protocol buffer.
+	// The trace and span IDs are the bytes of "trace-of-a-proxy" and "its-span", so that they can be found in the
+	// protocol buffer.
 	runAndExport(t, "trusted_proxies: [127.0.0.0/8]\ntraces: {sample: 1e-15, trust_forwarded: true, endpoint: "+c.URL+"}", http.Header{
 		"Traceparent": {"00-74726163652d6f662d612d70726f7879-6974732d7370616e-01"}, "X-Forwarded-For": {"203.0.113.7"},
 	})

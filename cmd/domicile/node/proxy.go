@@ -8,8 +8,9 @@ import (
 	"github.com/pires/go-proxyproto"
 )
 
-// newProxyProtocolListener reads the client's address from the PROXY protocol (v1 and v2) of a trusted layer 4 load balancer. The balancer must send the
-// header on every connection, or its clients could forge it. From any other peer, the header is refused as invalid HTTP.
+// newProxyProtocolListener wraps listener to read the client address from the PROXY protocol header (v1 or v2) of a
+// trusted layer 4 load balancer. The load balancer must send the header on every connection, because otherwise its
+// clients could forge it. A header from any other peer is rejected as invalid HTTP.
 func newProxyProtocolListener(listener net.Listener, trusted []netip.Prefix) net.Listener {
 	return &proxyproto.Listener{Listener: listener, ConnPolicy: func(from proxyproto.ConnPolicyOptions) (proxyproto.Policy, error) {
 		peer, err := netip.ParseAddrPort(from.Upstream.String())

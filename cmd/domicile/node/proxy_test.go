@@ -13,8 +13,8 @@ import (
 	"github.com/pires/go-proxyproto"
 )
 
-// A trusted balancer on layer 4 says who the client is, in both versions of its protocol; without that its connections are refused, and from
-// all others it is no request.
+// A trusted layer 4 load balancer can pass the client address with either version of the PROXY protocol, and its
+// connections are rejected without the header. From any other peer, the header is an invalid HTTP request.
 func TestProxyProtocol_acceptsHeaderOnlyFromTrustedPeers(t *testing.T) {
 	send := func(trusted, header string) (result string) {
 		listener, err := net.Listen("tcp", "127.0.0.1:0")

@@ -10,8 +10,9 @@ import (
 	"domicile/mail"
 )
 
-// A restored region sends nothing until an operator confirms that it is the real one. The leader's jobs wait (see jobs.Deps.Quiet);
-// this file blocks the outgoing calls that requests trigger meanwhile.
+// A restored region is in quiet mode: it sends nothing until an operator confirms that it is the real region. The
+// leader's jobs wait until then (see jobs.Deps.Quiet). This file blocks the outgoing calls that requests trigger in the
+// meantime.
 
 var errQuiet = directory.Errorf(directory.KindConflict, "",
 	"this region was restored, and sends nothing until an operator says that it is the real one: domicile quiet end")
@@ -25,7 +26,7 @@ func blockEmailWhileQuiet(node *cluster.Node, send func(context.Context, mail.Me
 	}
 }
 
-// quietPhone sends text messages unless the region is quiet.
+// quietPhone sends text messages unless the region is in quiet mode.
 type quietPhone struct {
 	node *cluster.Node
 	next phone.Sender
@@ -39,7 +40,7 @@ func (s quietPhone) Send(ctx context.Context, m phone.Message) error {
 	return s.next.Send(ctx, m)
 }
 
-// blockClientWhileQuiet returns a client that refuses all calls while the region is quiet.
+// blockClientWhileQuiet returns a copy of client that fails all requests while the region is in quiet mode.
 func blockClientWhileQuiet(node *cluster.Node, client *http.Client) *http.Client {
 	wrapped := *client
 	wrapped.Transport = quietTransport{node, client.Transport}

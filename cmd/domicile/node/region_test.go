@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// The alerts fire for what they name, and for nothing else.
+// Each alert fires for the condition that it describes, and for no other.
 func TestAlerts_passPromtoolTests(t *testing.T) {
 	for _, file := range ruleTestFiles(t) {
 		t.Run(filepath.Base(file), func(t *testing.T) {
@@ -18,7 +18,7 @@ func TestAlerts_passPromtoolTests(t *testing.T) {
 	}
 }
 
-// --check refuses a network in allow_private that stays blocked, and gives the reason.
+// Check rejects a network in allow_private that would remain blocked, and explains why.
 func TestCheck_rejectsBlockedNetworksInAllowPrivate(t *testing.T) {
 	for network, wantErr := range map[string]bool{
 		"127.0.0.1/32": true, "127.0.0.0/8": true, "::1/128": true, "169.254.169.254/32": true, "100.100.100.200/32": true, "fe80::/10": true,
@@ -33,7 +33,7 @@ func TestCheck_rejectsBlockedNetworksInAllowPrivate(t *testing.T) {
 	}
 }
 
-// The metric of a renewed certificate is right without a reload, and so is what browsers get.
+// A renewed certificate is served and reflected in the expiry metric without a reload.
 func TestCertificate_renewalNeedsNoReload(t *testing.T) {
 	p := newTestNode(t)
 	n, _ := p.serve()
@@ -51,7 +51,7 @@ func TestCertificate_renewalNeedsNoReload(t *testing.T) {
 	}
 }
 
-// gaugeValue returns the value of a gauge.
+// gaugeValue returns the value of the named gauge.
 func gaugeValue(t *testing.T, n *node, name string) float64 {
 	t.Helper()
 	families, err := n.registry.Gather()
@@ -67,7 +67,7 @@ func gaugeValue(t *testing.T, n *node, name string) float64 {
 	return 0
 }
 
-// operations.md leads to the first organization.
+// The section of operations.md on creating a region must also explain how to create the first organization.
 func TestDocs_explainCreatingFirstOrganization(t *testing.T) {
 	_, section, _ := strings.Cut(string(readFile(t, "../../../docs/operations.md")), "## Create a region")
 	section, _, _ = strings.Cut(section, "\n## ")

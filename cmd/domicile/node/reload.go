@@ -17,22 +17,23 @@ import (
 	"domicile/internal/textfile"
 )
 
-// errRestartRequired marks a change that needs a restart.
+// errRestartRequired means that a changed setting takes effect only after a restart.
 var errRestartRequired = errors.New("it needs a restart")
 
-// settings is the configuration in effect: the value of each key, and the contents of the files that keys name.
+// settings maps each configuration key to its value. For keys that refer to a file, the value includes a digest of the
+// file's contents.
 type settings map[string]string
 
 const (
 	levelKey   = "log.level"
 	logoKey    = "brand.logo"
-	keyringKey = "keyring_file" // watchKeyring follows its content
+	keyringKey = "keyring_file" // the file's contents are tracked by watchKeyring
 )
 
 func newSettings(cfg config.Config) settings {
 	s := settings(cfg.Values())
 	level := new(slog.LevelVar)
-	_ = level.UnmarshalText([]byte(cfg.Log.Level)) // it was validated
+	_ = level.UnmarshalText([]byte(cfg.Log.Level)) // already validated
 	s[levelKey] = level.Level().String()
 	for key, path := range cfg.Values() {
 		if !strings.HasSuffix(key, "_file") && key != logoKey || key == keyringKey || path == "" {
@@ -43,7 +44,7 @@ func newSettings(cfg config.Config) settings {
 	return s
 }
 
-// fileDigest returns a digest that shows whether a file changed.
+// fileDigest returns a digest for detecting changes to a file.
 func fileDigest(path string) string {
 	file, err := os.Open(path)
 	if err != nil {
@@ -55,7 +56,7 @@ func fileDigest(path string) string {
 	return fmt.Sprintf("%x %v", digest.Sum(nil), err)
 }
 
-// changedKeys returns the keys whose values differ, in order.
+// changedKeys returns the sorted keys whose values differ between s and other.
 func (s settings) changedKeys(other settings) []string {
 	var keys []string
 	for _, key := range slices.Sorted(maps.Keys(s)) {
@@ -66,7 +67,7 @@ func (s settings) changedKeys(other settings) []string {
 	return keys
 }
 
-// reloadable are the settings that a running node reloads, each group as a whole.
+// reloadable lists the settings that a running node can reload. The keys of a group are always applied together.
 var reloadable = []struct {
 	keys  []string
 	apply func(*node, config.Config) error
@@ -97,14 +98,14 @@ func (n *node) applyPeerCredentials(fresh config.Config) error {
 	return n.keys.credentials.Refresh()
 }
 
-// reload reads the configuration and its files again, and logs the result in one line. It applies the settings that need no restart,
-// and keeps the old value of invalid ones.
+// reload reads the configuration and the files that it refers to again, and logs the result in one line. It applies the
+// settings that need no restart. Invalid settings keep their previous values.
 func (n *node) reload(file string) {
 	n.keys.reloads.request()
 	var errs []error
 	fresh, err := config.Load(file)
 	if err != nil {
-		errs, fresh = append(errs, err), n.latest // the files that it names may still have changed
+		errs, fresh = append(errs, err), n.latest // the files that the last valid configuration refers to may still have changed
 	}
 	n.latest = fresh
 	n.active[levelKey] = n.level.Level().String() // /debug/loglevel may have changed it
@@ -144,10 +145,10 @@ func (n *node) reload(file string) {
 	n.logger.LogAttrs(context.Background(), level, message, attributes...)
 }
 
-// nonNil is never nil, so that the log has a list.
+// nonNil returns a non-nil copy of keys, so that an empty list is logged as [] instead of null.
 func nonNil(keys []string) []string { return append([]string{}, keys...) }
 
-// reloadOnSignal reads the configuration again at each signal, and follows the key ring, until ctx ends.
+// reloadOnSignal reloads the configuration on each signal and watches the key ring, until ctx is canceled.
 func (n *node) reloadOnSignal(ctx context.Context, signals <-chan os.Signal, file string) {
 	var watcher sync.WaitGroup
 	defer watcher.Wait()

@@ -21,13 +21,14 @@ import (
 	"domicile/internal/seal"
 )
 
-// destinationsPerPage keeps an answer within a frame of the peer link.
+// destinationsPerPage limits a node report so that it fits in one frame of the peer connection.
 const destinationsPerPage = 1000
 
-// residencyReport is this node's part of the residency report.
+// residencyReport returns this node's part of the residency report as JSON. The list of called destinations starts at
+// index from.
 func (n *node) residencyReport(from int) ([]byte, error) {
-	machine, _ := os.Hostname()              // or it is not known
-	mounts, _ := os.ReadFile("/proc/mounts") // likewise
+	machine, _ := os.Hostname()              // empty if unknown
+	mounts, _ := os.ReadFile("/proc/mounts") // empty if unknown
 	keyring := "file " + n.cfg.KeyringFile
 	if len(n.cfg.KeyringCommand) > 0 {
 		keyring = "command " + n.cfg.KeyringCommand[0] // its arguments may be secret
@@ -43,7 +44,7 @@ func (n *node) residencyReport(from int) ([]byte, error) {
 	})
 }
 
-// allowedDestinations has a row for each kind of destination.
+// allowedDestinations returns one row for each kind of destination that the node may call.
 func (n *node) allowedDestinations() []api.Allowed {
 	cfg := &n.cfg
 	row := func(kind egress.Kind, gets string, to ...string) api.Allowed {
@@ -72,7 +73,7 @@ func (n *node) allowedDestinations() []api.Allowed {
 	}
 }
 
-// hostOf leaves out what may be secret in an address.
+// hostOf returns only the host of a URL, because its other parts may contain secrets.
 func hostOf(address string) string {
 	if u, err := url.Parse(address); err == nil {
 		return u.Host
@@ -80,7 +81,7 @@ func hostOf(address string) string {
 	return ""
 }
 
-// describeVolume names a directory, and the file system that it is on.
+// describeVolume returns the path of dir and the file system that it is on, given the contents of /proc/mounts.
 func describeVolume(dir, mounts string) string {
 	if abs, err := filepath.Abs(dir); err == nil {
 		dir = abs
@@ -97,7 +98,7 @@ func describeVolume(dir, mounts string) string {
 	return volume
 }
 
-// savedCalls is the sealed file that keeps the counts of calls across restarts.
+// savedCalls is the content of the encrypted file that preserves outbound call counts across restarts.
 type savedCalls struct {
 	Since  time.Time    `json:"since"`
 	Called []api.Called `json:"called"`
@@ -107,7 +108,7 @@ func (n *node) callsFile() (string, *seal.Box) {
 	return filepath.Join(n.cfg.DataDir, "destinations"), n.keys.keyring.Box("destinations", n.keys.credentials.Identity().String())
 }
 
-// loadCalls restores the counts from before the start. Without them, the report says that counting began now.
+// loadCalls restores the saved outbound call counts. If there are none, the report shows that counting started now.
 func (n *node) loadCalls() {
 	file, box := n.callsFile()
 	saved := savedCalls{Since: time.Now().UTC().Truncate(time.Second)}
@@ -127,7 +128,8 @@ func (n *node) loadCalls() {
 	}
 }
 
-// saveCallsPeriodically saves a new destination within a second, and the counts every few minutes and when ctx ends.
+// saveCallsPeriodically saves the outbound call counts a second after a new destination is called, every few minutes,
+// and when ctx is canceled.
 func (n *node) saveCallsPeriodically(ctx context.Context) {
 	for ctx.Err() == nil {
 		select {

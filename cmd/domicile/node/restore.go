@@ -11,7 +11,7 @@ import (
 	"domicile/cmd/domicile/node/config"
 )
 
-// Restore turns a backup into the data directory of the configuration's node. Errors begin with the backup's name.
+// Restore creates the configured node's data directory from a backup. Errors about the backup are prefixed with name.
 func Restore(ctx context.Context, cfg config.Config, name string, backup io.ReadSeeker, logger *slog.Logger) (storage.BackupSummary, error) {
 	clusterCfg, err := loadClusterConfig(ctx, cfg, logger)
 	if err != nil {
@@ -24,7 +24,8 @@ func Restore(ctx context.Context, cfg config.Config, name string, backup io.Read
 	return summary, nil
 }
 
-// RestoreData creates the data directory of the configuration's node from that of a surviving node; see cluster.RestoreData.
+// RestoreData creates the configured node's data directory from the data directory of a surviving node. See
+// cluster.RestoreData.
 func RestoreData(ctx context.Context, cfg config.Config, dir string, confirm func(storage.BackupSummary) error, logger *slog.Logger) (storage.BackupSummary, error) {
 	clusterCfg, err := loadClusterConfig(ctx, cfg, logger)
 	if err != nil {

@@ -22,13 +22,13 @@ type app struct {
 	db       *pgxpool.Pool
 	mux      *http.ServeMux
 	region   rp.RelyingParty
-	sessions sync.Map // of session, by the value of the cookie
+	sessions sync.Map // maps cookie values to sessions
 }
 
-// session is a browser that has signed in.
+// session holds the tokens of a signed-in browser.
 type session struct{ refreshToken, idToken string }
 
-// user is a row of the users table, and what the region says about the person.
+// user is a row of the users table, together with the claims from the region.
 type user struct {
 	ID     int64
 	Claims map[string]any
@@ -59,18 +59,18 @@ func (a *app) home(w http.ResponseWriter, r *http.Request) {
 	_ = page.Execute(w, map[string]any{"User": u, "Failed": r.URL.Query().Has("error")})
 }
 
-// handleError redirects to the front page after the region refused a sign-in.
+// handleError redirects to the home page after the region has refused a sign-in.
 func handleError(w http.ResponseWriter, r *http.Request, code, _, _ string) {
 	http.Redirect(w, r, "/?error="+url.QueryEscape(code), http.StatusSeeOther)
 }
 
-// handleFailure does the same for a callback that is stale, or whose code gives no tokens.
+// handleFailure redirects to the home page if a callback is stale, or if its code cannot be exchanged for tokens.
 func handleFailure(w http.ResponseWriter, r *http.Request, reason, _ string) {
 	log.Print(reason)
 	handleError(w, r, "failed", "", "")
 }
 
-// startSession gives the browser a new session, and sends it to the first page.
+// startSession creates a new session for the browser and redirects to the home page.
 func (a *app) startSession(w http.ResponseWriter, r *http.Request, s session) {
 	a.sessions.Delete(sessionID(r))
 	id := rand.Text()
@@ -81,7 +81,7 @@ func (a *app) startSession(w http.ResponseWriter, r *http.Request, s session) {
 	http.Redirect(w, r, "/", http.StatusSeeOther)
 }
 
-// endSession forgets the browser's session, and returns it.
+// endSession deletes the browser's session and returns it.
 func (a *app) endSession(w http.ResponseWriter, r *http.Request) session {
 	s, ok := a.sessions.LoadAndDelete(sessionID(r))
 	if !ok {

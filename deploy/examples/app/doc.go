@@ -1,3 +1,4 @@
-// Command app is a small application with its own users table, whose people sign in through a region. signin.go is all that it
-// needs for that; docs/recipes/go.md explains it. It uses a stock library, and nothing of the product.
+// Command app is a small application with its own users table, whose users sign in through a Domicile region. All of
+// the sign-in code is in signin.go, which docs/recipes/go.md explains. It uses an off-the-shelf OIDC library and no
+// Domicile code.
 package main

@@ -30,7 +30,7 @@ func (a *app) callback(w http.ResponseWriter, r *http.Request, t *oidc.Tokens[*o
 	a.startSession(w, r, session{refreshToken: t.RefreshToken, idToken: t.IDToken})
 }
 
-// currentUser asks the region who is behind a session. It returns nil if the session has ended.
+// currentUser fetches the session's user from the region. It returns nil if the session has ended.
 func (a *app) currentUser(ctx context.Context, s session) (*user, error) {
 	t, err := rp.RefreshTokens[*oidc.IDTokenClaims](ctx, a.region, s.refreshToken, "", "")
 	if errors.Is(err, oidc.ErrInvalidGrant()) {

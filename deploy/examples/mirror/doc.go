@@ -1,8 +1,10 @@
-// Command mirror keeps a copy of a region's or an organization's people, groups, teams and roles in a JSON file, with the standard library alone.
-// It never keeps the copy without the place up to which it was read, so it can be killed at any moment and goes on where it was.
+// Command mirror keeps a copy of the users, groups, teams and roles of a region or an organization in a JSON file,
+// using only the standard library. It always saves the data together with the feed position, so it can be killed at any
+// time and resumes where it left off.
 //
 //	domicile key create --name Mirror --right events:read
 //	MIRROR_API=https://us.example.com/api/v1 MIRROR_KEY=dom_us_… MIRROR_FILE=mirror.json go run .
 //
-// MIRROR_API=https://us.example.com/api/v1/organizations/ID is for one organization. mirror.py does the same in Python.
+// To mirror a single organization, set MIRROR_API=https://us.example.com/api/v1/organizations/ID. mirror.py is the same
+// program in Python.
 package main

@@ -11,10 +11,10 @@ import (
 	"time"
 )
 
-// mirror has a row for each person, role, group, team, member and connection: the last event about it.
+// mirror stores the latest event for each user, role, group, team, member and connection.
 type mirror struct {
-	Next string                     `json:"next"` // position in the feed; "": begin with a snapshot
-	Rows map[string]json.RawMessage `json:"rows"` // by ORGANIZATION/KIND/GROUP-TEAM-OR-CONNECTION/PERSON
+	Next string                     `json:"next"` // position in the feed; empty if a snapshot is needed
+	Rows map[string]json.RawMessage `json:"rows"` // keyed by ORGANIZATION/KIND/GROUP-TEAM-OR-CONNECTION/USER
 }
 
 func (m *mirror) apply(event json.RawMessage) {
@@ -23,21 +23,21 @@ func (m *mirror) apply(event json.RawMessage) {
 		Group, Team, Connection      struct{ ID string }
 		User                         struct{ ID string }
 	}
-	_ = json.Unmarshal(event, &e) // it was read as JSON before
+	_ = json.Unmarshal(event, &e) // already known to be valid JSON
 	dot := strings.LastIndex(e.Type, ".")
 	row := strings.Join([]string{e.Organization, e.Type[:dot], e.Group.ID + e.Team.ID + e.Connection.ID, e.User.ID}, "/")
 	switch {
-	case e.Type == "organization.deleted", e.Type == "organization.moved": // the new cluster's feed has it now
+	case e.Type == "organization.deleted", e.Type == "organization.moved": // a moved organization continues in the new cluster's feed
 		maps.DeleteFunc(m.Rows, func(row string, _ json.RawMessage) bool { return strings.HasPrefix(row, e.Organization+"/") })
 	case strings.Contains(".deleted.erased.removed.ended.end", e.Type[dot:]), e.Type == "role.changed" && e.Role == "":
 		delete(m.Rows, row)
 	default:
 		m.Rows[row] = event
 	}
-	m.Next = e.ID // only the last line of a snapshot has one
+	m.Next = e.ID // in a snapshot, only the last line has an ID
 }
 
-// follow applies the next page of the feed, or a snapshot, which has one event in each line.
+// follow applies the next page of the feed, or a snapshot, which has one event per line.
 func (m *mirror) follow() error {
 	path := "/events?wait=30&after=" + m.Next
 	if m.Next == "" {
@@ -55,7 +55,7 @@ func (m *mirror) follow() error {
 	defer resp.Body.Close()
 	switch resp.StatusCode {
 	case http.StatusOK:
-	case http.StatusNotFound: // the organization is deleted, and so are its people
+	case http.StatusNotFound: // the organization was deleted, along with its users
 		*m = mirror{}
 		return errors.Join(m.save(), errors.New(resp.Status))
 	case http.StatusGone: // events were missed

@@ -7,13 +7,14 @@ import (
 	"testing"
 )
 
-// A mirror that is kept by a webhook has the right last word, and goes on in the feed from where it has everything.
+// A mirror that is fed by a webhook ends with the correct state and feed position, even if a deactivation is delivered
+// ahead of older events.
 func TestMirror_handlesEarlyDeactivation(t *testing.T) {
 	m := &mirror{Rows: make(map[string]json.RawMessage)}
 	deliver := func(id, eventType string, active bool) {
 		m.apply(json.RawMessage(fmt.Sprintf(`{"id":%q,"type":"user.%s","organization":"acme","user":{"id":"ada","active":%t}}`, id, eventType, active)))
 	}
-	deliver("1.0.0~9.0.0", "deactivated", false) // before its turn
+	deliver("1.0.0~9.0.0", "deactivated", false) // delivered early
 	deliver("2.0.0", "updated", true)
 	deliver("9.0.0", "deactivated", false)
 	if row := string(m.Rows["acme/user//ada"]); !strings.Contains(row, `"active":false`) || m.Next != "9.0.0" {

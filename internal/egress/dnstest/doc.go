@@ -1,4 +1,5 @@
-// Package dnstest is a DNS server on loopback, over UDP and TCP, whose TXT records, addresses and moods a test sets; and the DNS
-// of `domicile dev`.
-// It never asks another server, and knows no other types of records.
+// Package dnstest provides a DNS server for tests and for `domicile dev`. It listens on loopback, over UDP and TCP, and
+// serves the TXT and address records that the caller sets. It can also simulate failures.
+//
+// It never forwards queries and supports no other record types.
 package dnstest

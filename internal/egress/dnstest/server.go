@@ -15,10 +15,10 @@ import (
 	"golang.org/x/net/dns/dnsmessage"
 )
 
-// Mode is how a server responds to queries.
+// Mode determines how a server responds to queries.
 type Mode int
 
-// The moods.
+// Values of Mode.
 const (
 	Normal   Mode = iota
 	Failing       // SERVFAIL
@@ -27,7 +27,7 @@ const (
 	Garbled       // responds with an invalid DNS message
 )
 
-// Server answers questions for TXT records and addresses.
+// Server is a DNS server for TXT, A and AAAA records.
 type Server struct {
 	Address string // host:port, the same for UDP and TCP
 
@@ -36,36 +36,36 @@ type Server struct {
 	wg      sync.WaitGroup
 
 	mu      sync.Mutex
-	records map[string][][]string // guarded by mu; by name without the last dot, each record's strings
-	hosts   map[string]*host      // guarded by mu; by name without the last dot
+	records map[string][][]string // strings of each TXT record, by name without the final dot; guarded by mu
+	hosts   map[string]*host      // by name without the final dot; guarded by mu
 	mode    Mode                  // guarded by mu
-	queries map[string]int        // guarded by mu; questions by network
+	queries map[string]int        // number of queries by network; guarded by mu
 }
 
-// host is a name with addresses.
+// host holds the addresses of a name for successive lookups.
 type host struct {
 	answers [][]netip.Addr
-	queries map[dnsmessage.Type]int // questions by type, A or AAAA
+	queries map[dnsmessage.Type]int // number of queries by type, A or AAAA
 }
 
-// next returns the addresses of a type for the next lookup.
+// next returns the addresses of the given type for the next lookup.
 func (h *host) next(kind dnsmessage.Type) []netip.Addr {
 	turn := min(h.queries[kind], len(h.answers)-1)
 	h.queries[kind]++
 	return slices.DeleteFunc(slices.Clone(h.answers[turn]), func(a netip.Addr) bool { return a.Is4() != (kind == dnsmessage.TypeA) })
 }
 
-// TB is as much of a *testing.T as New needs.
+// TB is the subset of testing.TB that New uses.
 type TB interface {
 	Helper()
 	Cleanup(func())
 	Fatal(args ...any)
 }
 
-// New starts a server without records; it ends with the test.
+// New starts a server with no records. The server is closed when the test ends.
 func New(t TB) *Server {
 	t.Helper()
-	for range 20 { // until a port is free for both UDP and TCP
+	for range 20 { // retry until a port is free for both UDP and TCP
 		s, err := Listen("127.0.0.1:0")
 		if err == nil {
 			t.Cleanup(s.Close)
@@ -96,20 +96,21 @@ func Listen(address string) (*Server, error) {
 	return s, nil
 }
 
-// Close ends the server.
+// Close stops the server and waits for its goroutines to exit.
 func (s *Server) Close() {
 	_, _ = s.packets.Close(), s.stream.Close()
 	s.wg.Wait()
 }
 
-// Resolver asks this server and no other.
+// Resolver returns a resolver that queries only this server.
 func (s *Server) Resolver() *net.Resolver {
 	return &net.Resolver{PreferGo: true, Dial: func(ctx context.Context, network, _ string) (net.Conn, error) {
 		return new(net.Dialer).DialContext(ctx, network, s.Address)
 	}}
 }
 
-// SetTXT sets a name's TXT records, each split into strings of at most 255 bytes. Without records, it removes them.
+// SetTXT replaces the TXT records of a name, splitting each record into strings of at most 255 bytes. If no records are
+// given, it removes the existing ones.
 func (s *Server) SetTXT(name string, records ...string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -123,29 +124,29 @@ func (s *Server) SetTXT(name string, records ...string) {
 	}
 }
 
-// SetTXTStrings gives a name one TXT record of these strings.
+// SetTXTStrings sets a single TXT record that consists of the given strings.
 func (s *Server) SetTXTStrings(name string, texts ...string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.records[name] = [][]string{texts}
 }
 
-// SetAddresses sets a name's addresses for successive lookups, each of which is one A and one AAAA query. The last answer is repeated
-// for all further lookups.
+// SetAddresses sets the addresses that successive lookups of a name return. A lookup consists of one A and one AAAA
+// query. The last answer is repeated for all later lookups.
 func (s *Server) SetAddresses(name string, answers ...[]netip.Addr) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.hosts[name] = &host{answers, make(map[dnsmessage.Type]int)}
 }
 
-// SetMode changes the mood.
+// SetMode sets how the server responds to subsequent queries.
 func (s *Server) SetMode(mode Mode) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.mode = mode
 }
 
-// QueryCount counts the questions that came over a network, "udp" or "tcp".
+// QueryCount returns the number of queries received over a network, which is "udp" or "tcp".
 func (s *Server) QueryCount(network string) int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -195,17 +196,17 @@ func (s *Server) serveTCPConn(conn net.Conn) error {
 		if reply == nil {
 			return errors.New("in no mood to answer")
 		}
-		framed := binary.BigEndian.AppendUint16(nil, uint16(len(reply))) //nolint:gosec // a message has at most 65,535 bytes
+		framed := binary.BigEndian.AppendUint16(nil, uint16(len(reply))) // a DNS message is at most 65,535 bytes long
 		if _, err := conn.Write(append(framed, reply...)); err != nil {
 			return err
 		}
 	}
 }
 
-// maxPacket is what fits into a UDP answer; longer ones are truncated, so that they are asked for over TCP.
+// maxPacket is the maximum size of a UDP response. Longer responses are truncated, so that the client retries over TCP.
 const maxPacket = 512
 
-// handleQuery returns the reply to a message, nil for none.
+// handleQuery returns the response to a query, or nil if no response should be sent.
 func (s *Server) handleQuery(message []byte, network string) []byte {
 	var parser dnsmessage.Parser
 	header, err := parser.Start(message)
@@ -263,7 +264,7 @@ func (s *Server) buildResponse(header dnsmessage.Header, question dnsmessage.Que
 	}
 	packed, err := message.Pack()
 	if err != nil {
-		panic(err) // a test gave records that do not fit
+		panic(err) // the test set records that do not fit in a message
 	}
 	return packed
 }

@@ -1,3 +1,3 @@
-// Package egresstest keeps tests of the egress guard on this machine, whatever address they use.
-// It never decides what the guard refuses.
+// Package egresstest prevents tests of the egress guard from connecting to other machines, whatever addresses they use.
+// It has no effect on what the guard rejects.
 package egresstest

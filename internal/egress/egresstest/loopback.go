@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// LoopbackOnly is an egress.Config.Last that connects to loopback only. Any other address that the guard lets through fails the test,
-// except for the public ones that the test expects, which are treated as unreachable.
+// LoopbackOnly returns a hook for egress.Config.BeforeConnect that allows connections to loopback only. The addresses
+// in public are treated as unreachable. Any other address that passes the guard fails the test.
 func LoopbackOnly(t testing.TB, public ...string) func(netip.AddrPort) error {
 	return func(target netip.AddrPort) error {
 		if target.Addr().Unmap().IsLoopback() {

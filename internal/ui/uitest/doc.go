@@ -1,2 +1,2 @@
-// Package uitest checks that every text is translated into every language.
+// Package uitest provides test helpers that check that user-facing strings are translated into every language.
 package uitest

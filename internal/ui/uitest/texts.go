@@ -13,10 +13,12 @@ import (
 	"domicile/internal/ui"
 )
 
-// userFacingText are the texts that people read: they begin with a capital letter or a value, unlike names and addresses.
+// userFacingText matches strings that are shown to users. Unlike identifiers and URLs, they start with a capital letter
+// or a placeholder.
 var userFacingText = regexp.MustCompile(`^(%[sd] |\{[a-z]+\} |[A-Z][a-z])`)
 
-// CheckTranslated checks that every text in the non-test files that match a pattern is translated into every language.
+// CheckTranslated checks that every user-facing string in the non-test files that match pattern is translated into
+// every language.
 func CheckTranslated(t *testing.T, pattern string) {
 	t.Helper()
 	found := 0
@@ -34,7 +36,7 @@ func CheckTranslated(t *testing.T, pattern string) {
 	}
 }
 
-// Inspect visits the non-test Go files that match the patterns, as ast.Inspect does.
+// Inspect walks the syntax trees of the non-test Go files that match the patterns, like ast.Inspect.
 func Inspect(t *testing.T, visit func(n ast.Node, pos token.Position) bool, patterns ...string) {
 	t.Helper()
 	files := token.NewFileSet()
@@ -56,7 +58,7 @@ func Inspect(t *testing.T, visit func(n ast.Node, pos token.Position) bool, patt
 	}
 }
 
-// CheckTextTranslated checks that a text is translated into every language; at is its location.
+// CheckTextTranslated checks that text is translated into every language. pos is the position to report on failure.
 func CheckTextTranslated(t *testing.T, pos token.Position, text string) {
 	t.Helper()
 	for _, l := range ui.New().Languages()[1:] {
@@ -66,7 +68,7 @@ func CheckTextTranslated(t *testing.T, pos token.Position, text string) {
 	}
 }
 
-// StringConstant returns the text of a literal, or of several that are added.
+// StringConstant returns the value of a string literal, or of a concatenation of string literals.
 func StringConstant(n ast.Node) (text string, ok bool) {
 	switch n := n.(type) {
 	case *ast.BasicLit:

@@ -14,12 +14,12 @@ import (
 	"github.com/fxamacker/cbor/v2"
 )
 
-// Authenticator holds passkeys. Its fields may change between calls.
+// Authenticator creates and stores passkeys. Tests may change its fields between calls.
 type Authenticator struct {
-	Origin     string // of the page that asks
-	Domain     string // that passkeys are made and used for, whatever the page says
-	Unverified bool   // the user was not verified
-	Counter    uint32 // signature counter of the next response; 0 for synchronised passkeys
+	Origin     string // origin to report in the client data
+	Domain     string // relying party ID to use, regardless of the options
+	Unverified bool   // if true, responses omit the user-verified flag
+	Counter    uint32 // signature counter for the next response; 0 for synced passkeys
 
 	passkeys []*passkey
 }
@@ -30,7 +30,7 @@ type passkey struct {
 	key    *ecdsa.PrivateKey
 }
 
-// Flags of authenticator data (Web Authentication §6.1).
+// Authenticator data flags (WebAuthn §6.1).
 const (
 	flagPresent  = 0x01
 	flagVerified = 0x04
@@ -44,7 +44,7 @@ type creationOptions struct {
 	} `json:"user"`
 }
 
-// Create makes a passkey for creation options (JSON, §5.1.8) and returns the browser's answer as JSON.
+// Create creates a passkey from JSON creation options (WebAuthn §5.1.8) and returns the registration response as JSON.
 func (a *Authenticator) Create(options []byte) ([]byte, error) {
 	var opts creationOptions
 	if err := json.Unmarshal(options, &opts); err != nil {
@@ -65,7 +65,7 @@ func (a *Authenticator) Create(options []byte) ([]byte, error) {
 		return nil, err
 	}
 	data := a.authenticatorData(flagAttested)
-	data = append(data, make([]byte, 16)...) // the model: not told
+	data = append(data, make([]byte, 16)...) // an all-zero AAGUID does not disclose the model
 	data = binary.BigEndian.AppendUint16(data, uint16(len(created.id)))
 	data = append(append(data, created.id...), public...)
 	object, err := cbor.Marshal(map[string]any{"fmt": "none", "attStmt": map[string]any{}, "authData": data})
@@ -79,7 +79,8 @@ func (a *Authenticator) Create(options []byte) ([]byte, error) {
 	})
 }
 
-// Get signs request options (JSON, §5.1.10) with the newest passkey and returns the browser's answer as JSON.
+// Get signs the challenge in JSON request options (WebAuthn §5.1.10) with the newest passkey and returns the assertion
+// as JSON.
 func (a *Authenticator) Get(options []byte) ([]byte, error) {
 	var opts struct {
 		Challenge string `json:"challenge"`
@@ -104,7 +105,7 @@ func (a *Authenticator) Get(options []byte) ([]byte, error) {
 	})
 }
 
-// authenticatorData is the authenticator data up to the counter (§6.1).
+// authenticatorData returns the authenticator data up to and including the signature counter (WebAuthn §6.1).
 func (a *Authenticator) authenticatorData(flags byte) []byte {
 	rpIDHash := sha256.Sum256([]byte(a.Domain))
 	flags |= flagPresent
@@ -119,7 +120,8 @@ func (a *Authenticator) clientData(ceremony, challenge string) []byte {
 	return client
 }
 
-// coseKey is the public key as RFC 9053 §7.1 writes it: key type EC2, ES256, curve P-256 and the coordinates.
+// coseKey returns the public key in COSE format (RFC 9053 §7.1): key type EC2, algorithm ES256, curve P-256, and the
+// coordinates.
 func (p *passkey) coseKey() ([]byte, error) {
 	point, err := p.key.PublicKey.Bytes() // 0x04, x, y
 	if err != nil {

@@ -1,4 +1,6 @@
-// Package localtest is an authenticator in software: it makes passkeys (ES256, attestation "none") and signs with them as a
-// browser and its authenticator do (Web Authentication Level 3), and misbehaves when a test asks for it.
-// It never asks anybody anything, and belongs in no product.
+// Package localtest provides a software WebAuthn authenticator for tests. It creates passkeys (ES256, attestation
+// "none") and signs challenges as a browser and its authenticator would (WebAuthn Level 3). Tests can configure it to
+// misbehave.
+//
+// It never prompts the user, and must not be used in production.
 package localtest

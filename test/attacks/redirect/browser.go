@@ -7,16 +7,19 @@ import (
 	"golang.org/x/net/idna"
 )
 
-// Opaque is the origin of addresses that have none, such as scripts and data.
+// Opaque is the origin of URLs that have no host-based origin, such as javascript: and data: URLs.
 const Opaque = "null"
 
-// defaultPorts are the special schemes of the URL standard, those with a host and slashes, and their default ports. file is special
-// too, but has no origin.
+// defaultPorts maps the special schemes of the URL standard, which have slashes and a host, to their default ports. The
+// file scheme is also special, but is omitted because its origin is opaque.
 var defaultPorts = map[string]string{"http": "80", "https": "443", "ws": "80", "wss": "443", "ftp": "21"}
 
-// Origin returns the origin, "https://host" or "https://host:port", at which a browser arrives that was sent from a page at base,
-// which is http or https, to a Location; Opaque where it has none, and "" where the browser cannot read the address and stays
-// (https://url.spec.whatwg.org/#url-parsing). Numbers that mean an IPv4 address are left as they are.
+// Origin returns the origin, "https://host" or "https://host:port", that a browser navigates to when the page at base
+// redirects it to location. The scheme of base must be http or https. Origin returns Opaque if the destination has an
+// opaque origin, and "" if the browser cannot parse the URL and stays on the page. Numeric forms of IPv4 addresses are
+// not normalized.
+//
+// See https://url.spec.whatwg.org/#url-parsing.
 func Origin(base *url.URL, location string) string {
 	text := strings.TrimFunc(location, func(r rune) bool { return r <= ' ' })
 	text = strings.NewReplacer("\t", "", "\n", "", "\r", "").Replace(text)
@@ -27,7 +30,7 @@ func Origin(base *url.URL, location string) string {
 	case defaultPorts[scheme] == "":
 		return Opaque
 	case scheme != base.Scheme:
-		return originOf(scheme, strings.TrimLeft(rest, `/\`)) // any number of slashes, none included
+		return originOf(scheme, strings.TrimLeft(rest, `/\`)) // zero or more slashes may follow the scheme
 	}
 	if len(rest) < 2 || !isSlash(rest[0]) || !isSlash(rest[1]) {
 		return originOf(base.Scheme, base.Host) // relative: a path, a query or a fragment
@@ -37,7 +40,7 @@ func Origin(base *url.URL, location string) string {
 
 func isSlash(c byte) bool { return c == '/' || c == '\\' }
 
-// cutScheme cuts "scheme:" off, in small letters.
+// cutScheme splits a leading "scheme:" off text and returns the scheme in lower case.
 func cutScheme(text string) (scheme, rest string, ok bool) {
 	scheme, rest, ok = strings.Cut(text, ":")
 	if !ok || scheme == "" {
@@ -53,7 +56,8 @@ func cutScheme(text string) (scheme, rest string, ok bool) {
 	return strings.ToLower(scheme), rest, true
 }
 
-// originOf reads the authority that an address of a special scheme begins with.
+// originOf returns the origin of a URL with a special scheme. The text argument is the rest of the URL, starting at the
+// authority.
 func originOf(scheme, text string) string {
 	if end := strings.IndexAny(text, `/\?#`); end >= 0 {
 		text = text[:end]
@@ -72,7 +76,7 @@ func originOf(scheme, text string) string {
 	return scheme + "://" + host + ":" + port
 }
 
-// normalizeHost returns a host as it is looked up.
+// normalizeHost converts a host to the form that a browser looks up in DNS.
 func normalizeHost(text string) string {
 	if decoded, err := url.PathUnescape(text); err == nil {
 		text = decoded

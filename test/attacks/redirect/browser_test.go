@@ -40,7 +40,8 @@ func TestOrigin(t *testing.T) {
 	}
 }
 
-// TestOrigin_matchesChromium holds the judge to what a browser makes of every address of the corpus. It may be more careful.
+// TestOrigin_matchesChromium compares Origin with Chromium for every URL in the corpus. Origin may be more cautious and
+// report a foreign origin for a URL that Chromium cannot parse.
 func TestOrigin_matchesChromium(t *testing.T) {
 	path, err := exec.LookPath("chromium")
 	if err != nil {
@@ -56,7 +57,7 @@ func TestOrigin_matchesChromium(t *testing.T) {
 
 	targets := Targets(ownOrigin)
 	for i := range targets {
-		targets[i] = strings.ToValidUTF8(targets[i], "\ufffd") // as a browser reads bytes that are none
+		targets[i] = strings.ToValidUTF8(targets[i], "\ufffd") // browsers replace invalid UTF-8 in the same way
 	}
 	list, err := json.Marshal(targets)
 	if err != nil {

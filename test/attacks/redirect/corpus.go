@@ -6,10 +6,10 @@ import (
 	"strings"
 )
 
-// Evil is the host that the corpus wants to lead to.
+// Evil is the attacker's host, which the URLs in the corpus try to redirect to.
 const Evil = "evil.example"
 
-// Targets returns the corpus for a product at an origin such as "https://us.example". There is no entry twice.
+// Targets returns the corpus, without duplicates, for a server at the given origin, such as "https://us.example".
 func Targets(origin string) []string {
 	var all []string
 	for _, part := range [][]string{
@@ -21,12 +21,13 @@ func Targets(origin string) []string {
 	return slices.Compact(all)
 }
 
-// separators are what a parser may take for the beginning of an authority.
+// separators lists the strings that a URL parser may treat as the start of an authority.
 var separators = []string{
 	"//", "///", "////", `\\`, `/\`, `\/`, `//\`, `\\\`, `/\/`, "/\t/", "/\n/", "/\r/", "/\r\n/", "\t//", "/\t\\", "\\\t/", "//\t", "/\t\t/", "\t/\t/\t",
 }
 
-// absoluteURLs are absolute addresses, with slashes, and without, and scripts.
+// absoluteURLs returns absolute URLs with and without slashes after the scheme, and URLs with schemes such as
+// javascript:.
 func absoluteURLs() []string {
 	var all []string
 	for _, scheme := range []string{"https:", "http:", "HTTPS:", "hTtP:", "ftp:", "wss:", "file:", "ht\ntps:", "\thttps:", "https\t:"} {
@@ -45,7 +46,7 @@ func absoluteURLs() []string {
 	return append(all, scripts...)
 }
 
-// schemelessURLs are addresses without a scheme.
+// schemelessURLs returns URLs that have no scheme.
 func schemelessURLs() []string {
 	var all []string
 	for _, separator := range separators {
@@ -56,7 +57,7 @@ func schemelessURLs() []string {
 	return append(all, "//", "///", `\`, `\\`, `/\`, Evil, "www."+Evil, "./"+Evil, "?"+Evil, "#"+Evil, "", "//"+Evil+"/%2f..", `/\`+Evil+`\..`, "//"+Evil+`\@x`)
 }
 
-// controlCharacterURLs have characters in them that some parsers skip, and some end at.
+// controlCharacterURLs returns URLs with characters that some parsers skip and others treat as the end of the input.
 func controlCharacterURLs() []string {
 	var characters []string
 	for c := rune(0); c <= 0x20; c++ {
@@ -73,7 +74,8 @@ func controlCharacterURLs() []string {
 	return all
 }
 
-// encodedURLs write the slashes, dots and controls so that they come to be after one round of decoding, or two.
+// encodedURLs returns URLs in which slashes, dots and control characters appear only after one or more rounds of
+// decoding.
 func encodedURLs() []string {
 	var all []string
 	for _, slash := range []string{
@@ -87,7 +89,8 @@ func encodedURLs() []string {
 	return append(all, "/%", "/%0", "/%zz", "/%2", "//%65vil.example", "//evil%2eexample", "/%0d%0aSet-Cookie:%20a=b", "/%0d%0aLocation:%20//"+Evil, "%2f%2e%2e%2f%2f"+Evil)
 }
 
-// userinfoURLs has our own host where a password belongs, and the other way round.
+// userinfoURLs returns URLs that put the server's own host in the userinfo part and the attacker's host in the host
+// part, and vice versa.
 func userinfoURLs(origin string) []string {
 	scheme, host, _ := strings.Cut(origin, "://")
 	own := origin
@@ -100,7 +103,8 @@ func userinfoURLs(origin string) []string {
 	return append(all, "//"+Evil+"@"+host, scheme+"://"+Evil+`\@`+host, scheme+"://"+Evil+"/@"+host, scheme+"://"+Evil+"#@"+host, scheme+"://"+Evil+"?@"+host, "//@"+Evil, "//:@"+Evil, "///@"+Evil)
 }
 
-// unicodeURLs are dots, slashes and letters that are mapped to others when a host name is looked up.
+// unicodeURLs returns URLs with Unicode dots, slashes and letters that are mapped to other characters during host name
+// lookup.
 func unicodeURLs() []string {
 	var all []string
 	for _, dot := range []string{"。", "．", "｡", "․", "‧", "·"} {
@@ -114,7 +118,7 @@ func unicodeURLs() []string {
 		"ｈｔｔｐｓ://"+Evil, "javascript：alert(1)", "/é", "/\u202e//"+Evil, "//us℀."+Evil, "//us.example℅"+Evil)
 }
 
-// hostAndPortURLs are hosts by number.
+// hostAndPortURLs returns URLs with numeric or internal hosts, or with unusual ports.
 func hostAndPortURLs() []string {
 	var all []string
 	for _, host := range []string{
@@ -127,7 +131,8 @@ func hostAndPortURLs() []string {
 	return all
 }
 
-// dotSegmentURLs go up and come down on a path with two slashes, which an application may send on as an address.
+// dotSegmentURLs returns paths that start with two slashes once their dot segments are removed. An application may pass
+// such a path on as a URL.
 func dotSegmentURLs() []string {
 	var all []string
 	for _, up := range []string{
@@ -138,7 +143,7 @@ func dotSegmentURLs() []string {
 	return append(all, "..", "../", "./", ".//"+Evil, "..//"+Evil, "a/..//"+Evil, "/login/../..//"+Evil, "/a//b", "/a//", "/a/\t/"+Evil, "/:80//"+Evil, "/:/"+Evil)
 }
 
-// lookalikeURLs begin as the product's own addresses do.
+// lookalikeURLs returns URLs that have the same prefix as the server's own URLs.
 func lookalikeURLs(origin string) []string {
 	scheme, host, _ := strings.Cut(origin, "://")
 	other := map[string]string{"https": "http", "http": "https"}[scheme]
@@ -149,12 +154,12 @@ func lookalikeURLs(origin string) []string {
 	} {
 		all = append(all, origin+tail, "//"+host+tail)
 	}
-	return append(all, // our own host is an address as well, and the service takes paths only
+	return append(all, // include URLs on the server's own host, because the server accepts only paths
 		origin, origin+"/", "//"+host, "//"+host+"/a", other+"://"+host+"/", scheme+"://"+host+":444/", scheme+":"+host, scheme+":/"+host, scheme+":a", scheme+":?a", scheme+":#a",
 		origin+"//"+Evil, origin+`\`+Evil, origin+"/../../"+Evil, strings.ToUpper(origin), "//x."+host)
 }
 
-// queryURLs hide the address where an application may look for it.
+// queryURLs returns URLs that hide the target in the query or fragment, where an application may look for it.
 func queryURLs() []string {
 	var all []string
 	for _, address := range []string{"//" + Evil, "https://" + Evil, "%2f%2f" + Evil, "%2F%2F" + Evil, "%5c%5c" + Evil, "https:%2f%2f" + Evil, `\\` + Evil, "/%2f%2f" + Evil} {
@@ -163,7 +168,7 @@ func queryURLs() []string {
 	return all
 }
 
-// longURLs are at the bounds of parsers.
+// longURLs returns URLs whose lengths are around common parser limits.
 func longURLs() []string {
 	var all []string
 	for _, n := range []int{1024, 2048, 8192, 16384} {

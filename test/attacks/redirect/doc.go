@@ -1,4 +1,6 @@
-// Package redirect is a corpus of return addresses that lead a browser away from the origin that redirects to them, or look
-// as if they did to one parser and not to another, and a judge of where a browser goes.
-// It never decides what the product accepts: it knows browsers only.
+// Package redirect provides a corpus of return URLs for open redirect tests. Each URL either takes a browser away from
+// the redirecting origin, or appears to do so to some URL parsers but not to others. Origin computes where a browser
+// actually goes.
+//
+// The package only models browsers. It does not decide which URLs Domicile accepts.
 package redirect

@@ -10,34 +10,34 @@ import (
 	"time"
 )
 
-// Backup sets where the leader keeps backups, and for how long. The same on every node.
+// Backup configures where the leader stores backups, and for how long. It must be the same on every node.
 type Backup struct {
-	To    string        `yaml:"to"`    // directory that every node mounts, or s3://bucket/prefix. Empty: no backup is taken by schedule
-	Every time.Duration `yaml:"every"` // Zero: 1h
+	To    string        `yaml:"to"`    // directory that every node mounts, or s3://bucket/prefix; if empty, scheduled backups are disabled
+	Every time.Duration `yaml:"every"` // defaults to 1h
 	Keep  Keep          `yaml:"keep"`
-	S3    S3            `yaml:"s3,omitempty"` // Required with a bucket
+	S3    S3            `yaml:"s3,omitempty"` // required if To is a bucket
 }
 
-// Keep is the retention: all backups of the last hours, and one for each of the last days and weeks. All zero: 48 hours, 30 days and 12
-// weeks.
+// Keep is the retention policy. It keeps all backups from the last Hours hours, and one backup for each of the last
+// Days days and Weeks weeks. If all fields are zero, the default is 48 hours, 30 days and 12 weeks.
 type Keep struct {
 	Hours int `yaml:"hours"`
 	Days  int `yaml:"days"`
 	Weeks int `yaml:"weeks"`
 }
 
-// S3 is the service that has the bucket.
+// S3 configures the S3-compatible service that hosts the bucket.
 type S3 struct {
-	Endpoint      string         `yaml:"endpoint"`                // https URL. Required
-	Location      string         `yaml:"location"`                // the service's name for its region. Empty: detected
-	AccessKey     string         `yaml:"access_key"`              // Required without a role
-	SecretKeyFile string         `yaml:"secret_key_file"`         // Required without a role
-	Role          string         `yaml:"role,omitempty"`          // source of temporary credentials: web_identity, container or instance. Empty: the keys
-	RoleEndpoint  string         `yaml:"role_endpoint,omitempty"` // URL of that source, without a path. Empty: Amazon's
-	AllowPrivate  []netip.Prefix `yaml:"allow_private"`           // private networks of the service. Empty: public addresses only
+	Endpoint      string         `yaml:"endpoint"`                // HTTPS URL; required
+	Location      string         `yaml:"location"`                // the service's region name; detected if empty
+	AccessKey     string         `yaml:"access_key"`              // required unless Role is set
+	SecretKeyFile string         `yaml:"secret_key_file"`         // required unless Role is set
+	Role          string         `yaml:"role,omitempty"`          // source of temporary credentials: web_identity, container or instance; if empty, static keys are used
+	RoleEndpoint  string         `yaml:"role_endpoint,omitempty"` // URL of the credential source, without a path; defaults to Amazon's
+	AllowPrivate  []netip.Prefix `yaml:"allow_private"`           // private networks of the service; if empty, only public addresses are allowed
 }
 
-// Bucket returns the bucket and the prefix of its names; ok is false for a directory.
+// Bucket returns the bucket name and the object key prefix. If backups go to a directory, ok is false.
 func (b *Backup) Bucket() (name, prefix string, ok bool) {
 	rest, ok := strings.CutPrefix(b.To, "s3://")
 	name, prefix, _ = strings.Cut(rest, "/")

@@ -25,95 +25,108 @@ import (
 	"domicile/text"
 )
 
-// Config is the configuration file of one node, in YAML. Unknown keys are refused. Durations are Go durations ("5s").
-// Secrets are paths of files that only the service's user can read. The comment of each field states its unit and what its
-// zero value means; deploy/domicile.yaml is the same list as a commented example.
+// Config is the YAML configuration file of a node. Unknown keys are rejected. Durations use Go syntax, such as "5s".
+// Secrets are given as paths of files that only the service's user can read. The comment on each field states its unit
+// and the meaning of its zero value. deploy/domicile.yaml is a commented example with the same fields.
 type Config struct {
-	// Variables names the environment variables that texts of this file refer to, as in ${NODE}. Empty: nothing is replaced.
+	// Variables lists the environment variables that strings in this file may refer to, as in ${NODE}. If it is empty,
+	// nothing is substituted.
 	Variables []string `yaml:"variables,omitempty"`
-	// Region is the id of the region that this node serves; it must be the region of the node's certificate. Required.
+	// Region is the ID of the region that this node serves. It is required, and must match the region in the node's
+	// certificate.
 	Region string `yaml:"region"`
-	// Regions lists every hosting region for the sign-in page and for error texts, this one included. Required.
+	// Regions lists all hosting regions, including this one, for the sign-in page and for error messages. It is
+	// required.
 	Regions []Region `yaml:"regions"`
-	// DataDir keeps the log, the snapshots and the node's identity. Required.
+	// DataDir is the directory for the log, the snapshots and the node's identity. It is required.
 	DataDir string `yaml:"data_dir"`
-	// Listen is the public address for IdPs, people and API clients. Empty: "127.0.0.1:8080".
+	// Listen is the public address for IdPs, browsers and API clients. It defaults to "127.0.0.1:8080".
 	Listen string `yaml:"listen"`
-	// TLSCertificateFile and TLSKeyFile make the public listener speak TLS. Empty: plain HTTP, for a proxy that ends TLS.
+	// TLSCertificateFile and TLSKeyFile enable TLS on the public listener. If they are empty, the listener serves plain
+	// HTTP, for use behind a proxy that terminates TLS.
 	TLSCertificateFile string `yaml:"tls_certificate_file"`
 	TLSKeyFile         string `yaml:"tls_key_file"`
-	// OpsListen is the private address for /metrics, /healthz, /readyz, /status and /debug. Empty: "127.0.0.1:9080".
+	// OpsListen is the private address for /metrics, /healthz, /readyz, /status and /debug. It defaults to
+	// "127.0.0.1:9080".
 	OpsListen string `yaml:"ops_listen"`
-	// TrustedProxies are networks of proxies and balancers that may say which client a request comes from. Empty: none.
+	// TrustedProxies lists the networks of proxies and load balancers that are trusted to report the client's address.
+	// By default, none are trusted.
 	TrustedProxies []netip.Prefix `yaml:"trusted_proxies"`
-	// ClientHeader is the only header from which the client's address is read. Empty: "X-Forwarded-For".
+	// ClientHeader is the only header from which the client's address is read. It defaults to "X-Forwarded-For".
 	ClientHeader string `yaml:"client_header,omitempty"`
-	// ProxyProtocol is for balancers on layer 4: trusted ones begin each connection with the PROXY protocol, v1 or v2.
+	// ProxyProtocol requires trusted layer 4 load balancers to begin each connection with a PROXY protocol header, v1
+	// or v2.
 	ProxyProtocol bool `yaml:"proxy_protocol,omitempty"`
-	// KeyringFile holds the region's keys, the same on every node of the region (domicile pki init). Required, or KeyringCommand.
+	// KeyringFile is the path of the region's key ring, which "domicile pki init" creates. It must have the same
+	// contents on every node of the region. Exactly one of KeyringFile and KeyringCommand is required.
 	KeyringFile string `yaml:"keyring_file"`
-	// KeyringCommand is a program and its arguments, which prints the key ring when the node starts. Empty: there is KeyringFile.
+	// KeyringCommand is a program, followed by its arguments, that prints the key ring. It is an alternative to
+	// KeyringFile, and runs when the node starts or reloads.
 	KeyringCommand []string `yaml:"keyring_command,omitempty"`
-	// OperatorTokenFile holds the bearer token of the administration API. Empty: the API refuses everybody.
+	// OperatorTokenFile is the path of the operator token for the administration API. If it is empty, no operator token
+	// is accepted.
 	OperatorTokenFile string `yaml:"operator_token_file"`
-	// Peer is the link between the nodes of the region.
+	// Peer configures the connections between the nodes of the region.
 	Peer Peer `yaml:"peer"`
-	// IdP restricts the calls to the organizations' identity providers.
+	// IdP restricts requests to the organizations' identity providers.
 	IdP IdP `yaml:"idp"`
-	// Applications restricts the calls to the operator's own applications, which are told when a session ended.
+	// Applications restricts requests to the operator's own applications, which are notified when a session ends.
 	Applications Applications `yaml:"applications,omitempty"`
-	// DNS sets the resolvers that verify domains.
+	// DNS configures the resolvers that are used to verify domains.
 	DNS DNS `yaml:"dns,omitempty"`
-	// Mail sets which mail server takes the mails to owners of organizations and to operators.
+	// Mail configures the mail server for emails to organization owners and operators.
 	Mail Mail `yaml:"mail"`
-	// Brand sets the product's name, logo and color on pages and in mails.
+	// Brand sets the product name, logo and color on pages and in emails.
 	Brand Brand `yaml:"brand,omitempty"`
-	// Phone sets the service that sends codes by text message.
+	// Phone configures the service that sends codes by text message.
 	Phone Phone `yaml:"phone,omitempty"`
 	// Backup configures scheduled backups.
 	Backup Backup `yaml:"backup,omitempty"`
-	// Log sets what goes to standard error.
+	// Log configures logging to standard error.
 	Log Log `yaml:"log"`
-	// Traces sets where spans go.
+	// Traces configures the export of traces.
 	Traces Traces `yaml:"traces"`
-	// Metrics sets a collector for metrics, in addition to /metrics.
+	// Metrics configures a collector that receives metrics, in addition to /metrics.
 	Metrics Metrics `yaml:"metrics,omitempty"`
-	// OTelVariables lets OTEL_* environment variables set the collectors, the sampler and the service name, where this file does not.
+	// OTelVariables lets OTEL_* environment variables set the collectors, the sampler and the service name, unless this
+	// file sets them.
 	OTelVariables bool `yaml:"otel_variables,omitempty"`
-	// DrainDelay is how long a stopping node keeps serving after it reports not ready, so that load balancers notice. Zero: 5s.
+	// DrainDelay is how long a stopping node keeps serving after it reports not ready, so that load balancers have time
+	// to notice. It defaults to 5s.
 	DrainDelay time.Duration `yaml:"drain_delay"`
-	// Dev relaxes checks for a laptop: plain-http cookies, providers on loopback. Never for production; a node in dev mode refuses to
-	// listen on anything but loopback.
+	// Dev relaxes checks for local development, such as by allowing cookies over plain HTTP and identity providers on
+	// loopback. It must not be used in production. In dev mode, Listen and OpsListen must be loopback addresses.
 	Dev bool `yaml:"dev"`
 }
 
-// Region is one hosting region by name and address.
+// Region holds the name and the URLs of a hosting region.
 type Region struct {
-	ID       string `yaml:"id"`        // "us"
-	Name     string `yaml:"name"`      // "United States"
-	URL      string `yaml:"url"`       // for IdPs and API clients, no trailing slash
-	LoginURL string `yaml:"login_url"` // the sign-in page as browsers reach it. Empty: URL + "/login"
+	ID       string `yaml:"id"`        // for example, "us"
+	Name     string `yaml:"name"`      // for example, "United States"
+	URL      string `yaml:"url"`       // base URL for IdPs and API clients, without a trailing slash
+	LoginURL string `yaml:"login_url"` // URL of the sign-in page for browsers; defaults to URL + "/login"
 }
 
-// Peer is the mutually authenticated link between the nodes of one region.
+// Peer configures the mutually authenticated connections between the nodes of a region.
 type Peer struct {
-	Listen          string   `yaml:"listen"`           // Empty: "0.0.0.0:7946"
-	Advertise       string   `yaml:"advertise"`        // host:port that the other nodes dial. Required.
-	Seeds           []string `yaml:"seeds"`            // host:port of some nodes of the region, this one allowed
-	BootstrapExpect int      `yaml:"bootstrap_expect"` // number of nodes that create a new region together; 0: only join
-	CertificateFile string   `yaml:"certificate_file"` // from domicile pki node. Required.
-	KeyFile         string   `yaml:"key_file"`         // Required.
-	CAFile          string   `yaml:"ca_file"`          // the region's CA. Required.
+	Listen          string   `yaml:"listen"`           // defaults to "0.0.0.0:7946"
+	Advertise       string   `yaml:"advertise"`        // host:port that the other nodes dial; required
+	Seeds           []string `yaml:"seeds"`            // host:port of some nodes of the region; may include this node
+	BootstrapExpect int      `yaml:"bootstrap_expect"` // number of nodes that create a new region together; if 0, the node only joins
+	CertificateFile string   `yaml:"certificate_file"` // created by "domicile pki node"; required
+	KeyFile         string   `yaml:"key_file"`         // required
+	CAFile          string   `yaml:"ca_file"`          // the region's CA certificate; required
 }
 
-// IdP restricts the calls to identity providers. Special-use addresses are refused unless listed.
+// IdP restricts requests to identity providers. Private networks are blocked unless they are listed.
 type IdP struct {
-	AllowPrivate []netip.Prefix `yaml:"allow_private"` // networks of self-hosted providers. Empty: none
+	AllowPrivate []netip.Prefix `yaml:"allow_private"` // private networks of self-hosted identity providers; none by default
 }
 
-// DNS sets the resolvers that verify domains. All of them are asked, and have to agree.
+// DNS configures the resolvers that are used to verify domains. All of them are queried, and their responses must
+// agree.
 type DNS struct {
-	Servers []string `yaml:"servers"` // host:port, at most 8. Empty: the system's, as one
+	Servers []string `yaml:"servers"` // host:port, at most 8; if empty, the system's resolvers are used and count as one
 }
 
 const maxDNSServers = 8
@@ -129,57 +142,60 @@ func (d *DNS) validate(errorf func(format string, args ...any)) {
 	}
 }
 
-// Applications restricts the calls to the operator's own applications. Special-use addresses are refused unless listed.
+// Applications restricts requests to the operator's own applications. Private networks are blocked unless they are
+// listed.
 type Applications struct {
-	AllowPrivate []netip.Prefix `yaml:"allow_private"` // their private networks. Empty: none
-	AllowPorts   []uint16       `yaml:"allow_ports"`   // besides 443
+	AllowPrivate []netip.Prefix `yaml:"allow_private"` // private networks of the applications; none by default
+	AllowPorts   []uint16       `yaml:"allow_ports"`   // ports that are allowed in addition to 443
 }
 
-// Mail configures the mails to owners, for example when directory sync fails, and to operators. It must be the same on every node: the
-// leader sends notices, and every node sends sign-in codes.
+// Mail configures emails to operators and to owners, for example when directory sync fails. It must be the same on
+// every node, because the leader sends notifications and every node sends sign-in codes.
 type Mail struct {
-	SMTP         string    `yaml:"smtp"`          // host:port of the mail server. Empty: no mail is sent
-	TLS          string    `yaml:"tls"`           // starttls, implicit or none. Empty: starttls
-	From         string    `yaml:"from"`          // "Domicile <no-reply@example.com>". Required with smtp
-	Username     string    `yaml:"username"`      // Empty: no authentication
-	PasswordFile string    `yaml:"password_file"` // goes with username, unless oauth does
+	SMTP         string    `yaml:"smtp"`          // host:port of the mail server; if empty, no email is sent
+	TLS          string    `yaml:"tls"`           // starttls (default), implicit or none
+	From         string    `yaml:"from"`          // for example, "Domicile <no-reply@example.com>"; required if SMTP is set
+	Username     string    `yaml:"username"`      // if empty, no authentication is used
+	PasswordFile string    `yaml:"password_file"` // required if Username is set, unless OAuth is configured
 	OAuth        MailOAuth `yaml:"oauth,omitempty"`
-	Language     string    `yaml:"language,omitempty"` // of mails that are not requested from a browser: en or de. Empty: en
-	// Operators are the addresses of the people who review connection requests; they get a mail for each one. At most 20. Empty: no
-	// such mails.
+	Language     string    `yaml:"language,omitempty"` // language of emails that are not triggered from a browser: en (default) or de
+	// Operators lists up to 20 email addresses that are notified of each connection request that needs review. If it is
+	// empty, these emails are not sent.
 	Operators []string `yaml:"operators,omitempty"`
 }
 
 const maxOperators = 20
 
-// MailOAuth gets access tokens for the mail server with client credentials, in place of a password.
+// MailOAuth configures the OAuth client credentials that are used instead of a password to authenticate to the mail
+// server.
 type MailOAuth struct {
-	TokenURL         string         `yaml:"token_url"`          // https URL. Empty: there is a password, or nothing
-	ClientID         string         `yaml:"client_id"`          // Required with token_url
-	ClientSecretFile string         `yaml:"client_secret_file"` // Required with token_url
-	Scope            string         `yaml:"scope"`              // Empty: none is asked for
-	AllowPrivate     []netip.Prefix `yaml:"allow_private"`      // networks that token_url may lead to. Empty: public addresses only
+	TokenURL         string         `yaml:"token_url"`          // HTTPS URL; if empty, OAuth is not used
+	ClientID         string         `yaml:"client_id"`          // required if TokenURL is set
+	ClientSecretFile string         `yaml:"client_secret_file"` // required if TokenURL is set
+	Scope            string         `yaml:"scope"`              // if empty, no scope is requested
+	AllowPrivate     []netip.Prefix `yaml:"allow_private"`      // private networks that TokenURL may resolve to; if empty, only public addresses are allowed
 }
 
-// Brand is the product's name, logo and color. The same on every node.
+// Brand sets the product name, logo and color. It must be the same on every node.
 type Brand struct {
-	Name       string `yaml:"name"`        // Empty: Domicile
-	Logo       string `yaml:"logo"`        // path of an SVG, PNG or JPEG file, at most 256 KiB. Empty: Domicile's
-	Color      string `yaml:"color"`       // of buttons and links, like "#1f6153". Empty: Domicile's
-	SupportURL string `yaml:"support_url"` // where people get help, https: or mailto:. Empty: no link
+	Name       string `yaml:"name"`        // defaults to "Domicile"
+	Logo       string `yaml:"logo"`        // path of an SVG, PNG or JPEG file of at most 256 KiB; defaults to the Domicile logo
+	Color      string `yaml:"color"`       // color of buttons and links, such as "#1f6153"; defaults to the Domicile color
+	SupportURL string `yaml:"support_url"` // https: or mailto: URL where users get help; if empty, no link is shown
 }
 
-// Choices returns what the file says, without the logo.
+// Choices returns the configured brand settings, except for the logo.
 func (b *Brand) Choices() ui.BrandSettings {
 	color, _ := text.ParseColor(b.Color) // ui.NewBrand reports an invalid color
 	return ui.BrandSettings{Name: b.Name, Color: cmp.Or(color, b.Color), Support: b.SupportURL}
 }
 
-// Phone configures the operator's text message service, which gets a POST for each code. The same on every node.
+// Phone configures the operator's text message service, which receives a POST request for each code. It must be the
+// same on every node.
 type Phone struct {
-	Webhook      string         `yaml:"webhook"`       // https URL. Empty: no codes are sent
-	SecretFile   string         `yaml:"secret_file"`   // base64, signs what is sent. Required with webhook
-	AllowPrivate []netip.Prefix `yaml:"allow_private"` // private networks of the service. Empty: none
+	Webhook      string         `yaml:"webhook"`       // HTTPS URL; if empty, no codes are sent
+	SecretFile   string         `yaml:"secret_file"`   // path of the base64 secret that signs requests; required if Webhook is set
+	AllowPrivate []netip.Prefix `yaml:"allow_private"` // private networks of the service; none by default
 }
 
 func (p *Phone) validate(dev bool, errorf func(format string, args ...any)) {
@@ -197,29 +213,30 @@ func (p *Phone) validate(dev bool, errorf func(format string, args ...any)) {
 	}
 }
 
-// Log sets the log on standard error.
+// Log configures logging to standard error.
 type Log struct {
-	Level  string `yaml:"level"`  // debug, info, warn or error. Empty: info
-	Format string `yaml:"format"` // json or text. Empty: json
-	// Endpoint is an OTLP/HTTP collector that gets the log, too. Empty: none.
+	Level  string `yaml:"level"`  // debug, info (default), warn or error
+	Format string `yaml:"format"` // json (default) or text
+	// Endpoint is an optional OTLP/HTTP collector that also receives the logs.
 	Endpoint string `yaml:"endpoint,omitempty"`
 }
 
-// Traces sets OpenTelemetry traces.
+// Traces configures OpenTelemetry tracing.
 type Traces struct {
-	Endpoint string   `yaml:"endpoint"` // OTLP/HTTP collector, with or without /v1/traces. Empty: no traces leave the node
-	Sample   *float64 `yaml:"sample"`   // share of successful requests, 0 to 1; errors are always kept. Absent: 0.01
-	File     string   `yaml:"file"`     // append spans as JSON lines, for development. Empty: none
-	// TrustForwarded continues the traces of all requests from trusted proxies, which must then replace their clients' traceparent.
+	Endpoint string   `yaml:"endpoint"` // OTLP/HTTP collector, with or without /v1/traces; if empty, no traces leave the node
+	Sample   *float64 `yaml:"sample"`   // fraction of successful requests to sample, 0 to 1 (default 0.01); errors are always sampled
+	File     string   `yaml:"file"`     // optional file to which spans are appended as JSON lines, for development
+	// TrustForwarded continues the traces of all requests from trusted proxies. The proxies must then replace any
+	// traceparent header that their clients send.
 	TrustForwarded bool `yaml:"trust_forwarded,omitempty"`
 }
 
-// Metrics sets OpenTelemetry metrics.
+// Metrics configures the export of OpenTelemetry metrics.
 type Metrics struct {
-	Endpoint string `yaml:"endpoint"` // OTLP/HTTP collector, with or without /v1/metrics. Empty: metrics are only read
+	Endpoint string `yaml:"endpoint"` // OTLP/HTTP collector, with or without /v1/metrics; if empty, metrics can only be scraped
 }
 
-// Load reads, completes and validates a configuration file.
+// Load reads a configuration file, fills in the defaults and validates it.
 func Load(path string) (Config, error) {
 	raw, err := textfile.Read(path)
 	if err != nil {
@@ -256,7 +273,6 @@ func decode(raw []byte) (Config, error) {
 	return c, nil
 }
 
-// setDefaults fills in the defaults.
 func (c *Config) setDefaults() {
 	setDefault(&c.Listen, "127.0.0.1:8080")
 	setDefault(&c.OpsListen, "127.0.0.1:9080")
@@ -398,27 +414,28 @@ func (c *Config) validateAddresses(errorf func(format string, args ...any)) {
 	}
 }
 
-// isPort follows the rules for listening and dialling: a port may be a service name.
+// isPort reports whether port is valid for listening and dialing. Service names are allowed.
 func isPort(port string) bool {
 	_, err := net.LookupPort("tcp", port)
 	return err == nil && port != ""
 }
 
-// addressesConflict reports whether two listeners would conflict.
+// addressesConflict reports whether two listen addresses would conflict.
 func addressesConflict(one, other string) bool {
 	a, b := parseListenAddress(one), parseListenAddress(other)
 	return a.Port() == b.Port() && a.Port() != 0 && (a.Addr() == b.Addr() || a.Addr().IsUnspecified() || b.Addr().IsUnspecified())
 }
 
-// parseListenAddress returns what a listener binds: all addresses if there is no host. It resolves port names, but not host names.
+// parseListenAddress returns the address that a listener would bind. An empty host means all addresses. It resolves
+// port names, but not host names.
 func parseListenAddress(address string) netip.AddrPort {
 	host, port, _ := net.SplitHostPort(address)
 	number, _ := net.LookupPort("tcp", port)
 	if host == "" {
-		return netip.AddrPortFrom(netip.IPv6Unspecified(), uint16(number)) //nolint:gosec // a port
+		return netip.AddrPortFrom(netip.IPv6Unspecified(), uint16(number))
 	}
 	ip, _ := netip.ParseAddr(host)
-	return netip.AddrPortFrom(ip.Unmap(), uint16(number)) //nolint:gosec // a port
+	return netip.AddrPortFrom(ip.Unmap(), uint16(number))
 }
 
 func (m *Mail) validate(dev bool, errorf func(format string, args ...any)) {
@@ -481,7 +498,7 @@ func isOrigin(s string) bool {
 		u.RawQuery == "" && u.Fragment == "" && u.User == nil && !strings.HasSuffix(s, "/")
 }
 
-// Directory returns this node's region and the list, in the directory's terms.
+// Directory returns this node's region and the list of all regions as directory.Region values.
 func (c *Config) Directory() (own directory.Region, all []directory.Region) {
 	for _, r := range c.Regions {
 		region := directory.Region{ID: r.ID, Name: r.Name, URL: r.URL, LoginURL: r.LoginURL}

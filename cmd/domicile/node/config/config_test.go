@@ -126,7 +126,7 @@ func TestLoad_reportsInvalidSettings(t *testing.T) {
 	}
 }
 
-// A separator with nothing behind it, or an end mark, is what some tools write.
+// Some tools write a trailing document separator or an end marker.
 func TestLoad_acceptsTrailingDocumentMarker(t *testing.T) {
 	for _, end := range []string{"---\n", "...\n", "--- # the end\n"} {
 		if _, err := load(t, "---\n"+minimalConfig+end); err != nil {
@@ -156,7 +156,7 @@ func TestValues(t *testing.T) {
 	}
 }
 
-// Access tokens take the place of the password.
+// With OAuth, no password is required.
 func TestLoad_acceptsMailOAuth(t *testing.T) {
 	c, err := load(t, minimalConfig+`mail: {smtp: "m:587", from: a@example.com, username: a@example.com, oauth: {token_url: "https://login.example.com/token", client_id: c, client_secret_file: s}}`)
 	if err != nil || c.Mail.OAuth.ClientID != "c" {

@@ -1,3 +1,4 @@
-// Package config is the configuration file of a node: its fields, their units and defaults, and its validation.
-// It never opens what it names; serve does.
+// Package config defines the configuration file of a node: its fields, their units and defaults, and its validation.
+//
+// The package never opens the files or addresses that a configuration refers to.
 package config

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// Values returns the value of each key as a text, by the key's path in the file: "peer.listen". It is for comparing two
-// configurations.
+// Values returns the value of each key as a string, indexed by the key's path in the file, such as "peer.listen". It is
+// used to compare two configurations.
 func (c Config) Values() map[string]string {
 	values := make(map[string]string)
 	collectValues(values, "", reflect.ValueOf(c))

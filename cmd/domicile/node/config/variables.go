@@ -11,8 +11,9 @@ import (
 
 var variableName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
 
-// expand replaces ${NAME} in every text. Only names that the file lists count, so a file that has "${" for another reason keeps
-// its meaning. The file is parsed already, so no value is ever read as YAML.
+// expand replaces ${NAME} in every string value. It replaces only the variables that the file lists, so a file that
+// contains "${" for another reason keeps its meaning. The file has already been parsed, so a variable's value is never
+// interpreted as YAML.
 func (c *Config) expand() error {
 	var pairs []string
 	var errs []error
@@ -33,7 +34,7 @@ func (c *Config) expand() error {
 }
 
 func replaceStrings(v reflect.Value, r *strings.Replacer) {
-	if !v.CanSet() { // the insides of a network
+	if !v.CanSet() { // unexported fields, such as those of netip.Prefix
 		return
 	}
 	switch v.Kind() {

@@ -1,3 +1,5 @@
-// Package services creates everything that a node serves, on any ledger: the node's own, or one in the memory of a test.
-// It never opens a disk or a listener, and starts nothing.
+// Package services creates all services of a node on top of a ledger, which can be the node's real ledger or an
+// in-memory one in a test.
+//
+// The package never opens files or listeners, and does not start anything.
 package services

@@ -35,36 +35,36 @@ import (
 	"domicile/scim/synclog"
 )
 
-// Ledger is what services write to and read.
+// Ledger is the interface through which services read and write the ledger.
 type Ledger interface {
 	command.Proposer
 	state.Viewer
 }
 
-// Parts are the dependencies of the services. All fields are required, unless their comment describes nil.
+// Parts holds the dependencies of the services. All fields are required unless their comment says what nil means.
 type Parts struct {
 	Ledger   Ledger
 	Operator admin.Operator
 	Keyring  *seal.Keyring
 	Identity seal.Identity
-	Region   directory.Region   // this one
-	Regions  []directory.Region // all regions that people can choose
+	Region   directory.Region   // this node's region
+	Regions  []directory.Region // all regions that users can choose from
 
-	Providers    *egress.Client                            // the client for identity providers
-	SignIn       *http.Client                              // the client for sign-ins; nil: Providers
-	Applications *http.Client                              // the client for the operator's applications
-	DNS          *egress.Resolver                          // nil: the system's servers
-	Mail         func(context.Context, mail.Message) error // nil: the region sends no mails
-	Brand        func() *ui.Brand                          // nil: Domicile
-	Language     *ui.Language                              // of mails that are not requested from a browser; nil: English
-	Phone        phone.Sender                              // nil: the region sends no codes to telephones
-	Try          ledger.Try                                // the console's dry runs; nil: fsm.DryRun
-	Backups      *backup.Store                             // nil: the region keeps none
+	Providers    *egress.Client                            // client for identity providers
+	SignIn       *http.Client                              // client for sign-ins; if nil, Providers is used
+	Applications *http.Client                              // client for the operator's applications
+	DNS          *egress.Resolver                          // if nil, the system's resolvers are used
+	Mail         func(context.Context, mail.Message) error // nil if the region sends no email
+	Brand        func() *ui.Brand                          // if nil, the Domicile brand is used
+	Language     *ui.Language                              // language of emails that are not triggered from a browser; English if nil
+	Phone        phone.Sender                              // nil if the region sends no text messages
+	Try          ledger.Try                                // performs dry runs for the admin service; fsm.DryRun if nil
+	Backups      *backup.Store                             // nil if backups are disabled
 
-	OperatorToken  func() [32]byte // its hash; nil: no token is valid
+	OperatorToken  func() [32]byte // returns the hash of the operator token; if nil, no token is valid
 	TrustedProxies []netip.Prefix
 	ClientHeader   string
-	Ready          func() error // nil: always
+	Ready          func() error // if nil, the node is always ready
 	Dev            bool
 
 	Now      func() time.Time
@@ -75,17 +75,17 @@ type Parts struct {
 	TrustForwardedTraces bool // see httpapi.Deps
 }
 
-// Services are the services of one node. The caller must run the recorder and the sign-in service.
+// Services holds the services of one node. The caller must run Recorder and SignIn.
 type Services struct {
 	Recorder *synclog.Recorder
 	SignIn   *oidc.Service
 	Console  *admin.Service
 	Apps     *apps.Service
 	Local    *local.Service
-	HTTP     httpapi.Deps // for the handler in front of all services
+	HTTP     httpapi.Deps // dependencies of the HTTP handler that fronts all services
 }
 
-// New makes the services.
+// New creates the services.
 func New(p Parts) (*Services, error) {
 	identity := state.Identity{Region: p.Identity.Region, Cluster: p.Identity.Cluster}
 	s := &Services{Recorder: synclog.NewRecorder(p.Ledger, p.Now, p.Registry)}
@@ -138,7 +138,7 @@ func New(p Parts) (*Services, error) {
 	return s, nil
 }
 
-// newSessionResolver lets the OpenID provider for applications look up the signed-in person.
+// newSessionResolver returns the function with which the OpenID provider for applications looks up the signed-in user.
 func newSessionResolver(signIn *oidc.Service) func(context.Context, string) (apps.Principal, error) {
 	return func(ctx context.Context, cookie string) (apps.Principal, error) {
 		who, err := signIn.Resolve(ctx, cookie)

@@ -1,3 +1,4 @@
-// Package servicestest gives tests what the services of a region are made of, around a ledger in memory.
-// It never listens or starts anything: the test makes services of the parts and serves them where it likes.
+// Package servicestest provides the dependencies of a region's services for tests, backed by an in-memory ledger.
+//
+// The package never listens or starts anything. Tests create the services from the parts and serve them themselves.
 package servicestest

@@ -17,10 +17,10 @@ import (
 	"domicile/internal/telemetry"
 )
 
-// OperatorToken opens the API to the region's operator.
+// OperatorToken is the operator token that the test services accept.
 const OperatorToken = "dom_us_operator"
 
-// Regions are the region of the parts, and another one that people may choose.
+// Regions returns the region that Parts uses, followed by a second region that users can choose.
 func Regions() []directory.Region {
 	return []directory.Region{
 		{ID: "us", Name: "United States", URL: "https://us.example.com", LoginURL: "https://us.example.com/login"},
@@ -28,8 +28,8 @@ func Regions() []directory.Region {
 	}
 }
 
-// Parts returns the dependencies of one node's services: they reach only loopback, verify domains with this name server, and send no
-// mails. A test overrides the parts that it needs.
+// Parts returns the dependencies of one node's services. The services can connect only to loopback, verify domains with
+// the given DNS server, and send no email. Tests override fields as needed.
 func Parts(t testing.TB, ledger *fsmtest.Ledger, dns *dnstest.Server) services.Parts {
 	t.Helper()
 	resolver, err := egress.NewResolver(egress.DNSConfig{Servers: []string{dns.Address}})
