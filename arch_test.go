@@ -97,26 +97,26 @@ var libraries = []struct {
 	packages []string
 	reason   string
 }{
-	{"github.com/gin-gonic/gin", []string{"httpapi", "httpapi/..."}, "only httpapi knows HTTP routing"},
+	{"github.com/gin-gonic/gin", []string{"httpapi", "httpapi/..."}, "only httpapi handles HTTP routing"},
 	{"github.com/hashicorp/raft", []string{"fsm", "cluster", "cluster/..."}, "raft stays behind the Proposer"},
-	{"github.com/hashicorp/raft-boltdb", []string{"cluster/storage"}, "one package knows the files of the log"},
-	{"go.etcd.io/bbolt", []string{"cluster/storage"}, "one package knows the files of the log"},
-	{"github.com/minio/minio-go", []string{"admin/backup"}, "one package knows buckets"},
-	{"github.com/jackc/pgx", []string{"cmd/domicile/mirror"}, "only the mirror knows a database; nodes never write to one"},
-	{"github.com/go-webauthn/webauthn", []string{"oidc/local"}, "one package handles passkeys"},
-	{"github.com/coreos/go-oidc", []string{"oidc", "oidc/provider"}, "one package checks ID tokens"},
-	{"golang.org/x/oauth2", []string{"oidc", "mail"}, "one package speaks to providers, one gets tokens for the mail server"},
-	{"github.com/go-jose/go-jose", []string{"oidc", "oidc/provider", "oidc/apps"}, "one package handles signatures of others, one makes ours"},
+	{"github.com/hashicorp/raft-boltdb", []string{"cluster/storage"}, "only one package accesses the log files"},
+	{"go.etcd.io/bbolt", []string{"cluster/storage"}, "only one package accesses the log files"},
+	{"github.com/minio/minio-go", []string{"admin/backup"}, "only one package accesses buckets"},
+	{"github.com/jackc/pgx", []string{"cmd/domicile/mirror"}, "only the mirror uses a database; nodes never write to one"},
+	{"github.com/go-webauthn/webauthn", []string{"oidc/local"}, "only one package handles passkeys"},
+	{"github.com/coreos/go-oidc", []string{"oidc", "oidc/provider"}, "only oidc verifies ID tokens"},
+	{"golang.org/x/oauth2", []string{"oidc", "mail"}, "oidc calls identity providers, and mail gets tokens for the mail server"},
+	{"github.com/go-jose/go-jose", []string{"oidc", "oidc/provider", "oidc/apps"}, "only oidc verifies and signs tokens"},
 	{"crypto/aes", []string{"internal/seal"}, "secrets are sealed in one package"},
 	{"crypto/cipher", []string{"internal/seal"}, "secrets are sealed in one package"},
 	{"crypto/rand", []string{"internal/seal"}, "seal is the only source of randomness"},
-	{"math/rand", []string{"internal/seal", "internal/telemetry"}, "seal is the only source of randomness; only sampling and trace ids are worth less"},
-	{"go.opentelemetry.io/otel/sdk", []string{"internal/telemetry"}, "the OTel API is for all, its SDK for telemetry"},
-	{"go.opentelemetry.io/otel/exporters", []string{"internal/telemetry"}, "the OTel API is for all, its SDK for telemetry"},
-	{"github.com/spf13/cobra", []string{"cmd", "cmd/..."}, "command lines are wiring"},
-	{"gopkg.in/yaml.v3", []string{"cmd/...", "cmd/domicile/node/config"}, "configuration files are wiring"},
-	{"github.com/emersion/go-smtp", []string{developmentMode, "mail"}, "one package sends mails"},
-	{"github.com/tidwall/btree", []string{"fsm/tree"}, "the shape of the memory is the secret of one package"},
+	{"math/rand", []string{"internal/seal", "internal/telemetry"}, "seal is the only source of randomness, except for sampling and trace IDs"},
+	{"go.opentelemetry.io/otel/sdk", []string{"internal/telemetry"}, "any package may use the OTel API, but only telemetry may use the SDK"},
+	{"go.opentelemetry.io/otel/exporters", []string{"internal/telemetry"}, "any package may use the OTel API, but only telemetry may use the SDK"},
+	{"github.com/spf13/cobra", []string{"cmd", "cmd/..."}, "only cmd parses command lines"},
+	{"gopkg.in/yaml.v3", []string{"cmd/...", "cmd/domicile/node/config"}, "only cmd parses configuration files"},
+	{"github.com/emersion/go-smtp", []string{developmentMode, "mail"}, "only one package sends email"},
+	{"github.com/tidwall/btree", []string{"fsm/tree"}, "the in-memory data structure is private to one package"},
 	{"github.com/chromedp/chromedp", nil, "browsers are for black-box tests"},
 }
 
@@ -174,9 +174,9 @@ func TestArchitecture(t *testing.T) {
 	h := codebase{T: t, fset: token.NewFileSet()}
 	h.parse()
 	for name, rule := range map[string]func(codebase){
-		"rows": codebase.checkTables, "imports": codebase.checkImports, "libraries": codebase.checkLibraries, "determinism": codebase.checkDeterminism, "map order": codebase.checkMapRanges,
+		"tables": codebase.checkTables, "imports": codebase.checkImports, "libraries": codebase.checkLibraries, "determinism": codebase.checkDeterminism, "map order": codebase.checkMapRanges,
 		"package comments": codebase.checkPackageComments, "sizes": codebase.checkSizes, "no init, no skip": codebase.checkBannedFunctions,
-		"texts": codebase.checkMachineSpecificStrings,
+		"machine-specific strings": codebase.checkMachineSpecificStrings,
 	} {
 		t.Run(name, func(t *testing.T) { rule(codebase{t, h.fset, h.files}) })
 	}
@@ -282,7 +282,7 @@ func (h codebase) checkTables() {
 	for _, name := range slices.Compact(named) {
 		inPackage := func(f source) bool { return matches(f.pkg, []string{name, name + "/..."}) }
 		if !slices.ContainsFunc(h.files, inPackage) {
-			h.Errorf("a table names %s, where no package is", name)
+			h.Errorf("a table refers to package %s, which does not exist", name)
 		}
 	}
 }
@@ -292,7 +292,7 @@ func (h codebase) checkImports() {
 	for _, f := range h.files {
 		allowed, known := allowedImports(f.pkg)
 		if !known && !f.test {
-			h.errorAt(f.tree.Name, "package %s has no row in the import table: give it one, and a word in ARCHITECTURE.md", f.pkg)
+			h.errorAt(f.tree.Name, "package %s has no row in the import table; add one, and describe the package in ARCHITECTURE.md", f.pkg)
 			continue
 		}
 		for _, spec := range f.tree.Imports {
@@ -322,7 +322,7 @@ func (h codebase) checkLibraries() {
 		for _, spec := range f.tree.Imports {
 			for _, library := range libraries {
 				if isWithin(importPath(spec), library.name) && !matches(f.pkg, library.packages) {
-					h.errorAt(spec, "%s must not import %s, which lives in %s: %s",
+					h.errorAt(spec, "%s must not import %s, which is restricted to %s: %s",
 						f.pkg, importPath(spec), strings.Join(append(library.packages, "tests"), ", "), library.reason)
 				}
 			}
@@ -352,10 +352,10 @@ func (h codebase) checkDeterminism() {
 		ast.Inspect(f.tree, func(n ast.Node) bool {
 			switch n := n.(type) {
 			case *ast.GoStmt:
-				h.errorAt(n, "%s starts a goroutine: two ledgers fed the same log must be equal", f.pkg)
+				h.errorAt(n, "%s starts a goroutine: two ledgers that apply the same log must be equal", f.pkg)
 			case *ast.SelectorExpr:
 				if x, ok := n.X.(*ast.Ident); ok && clock != "" && x.Name == clock && slices.Contains(clockCalls, n.Sel.Name) {
-					h.errorAt(n, "%s reads a clock: time is stamped by the leader", f.pkg)
+					h.errorAt(n, "%s reads a clock; use the leader's timestamp instead", f.pkg)
 				}
 			case *ast.Ident:
 				if n.Name == "float32" || n.Name == "float64" {
@@ -376,11 +376,11 @@ func (h codebase) checkPureImport(spec *ast.ImportSpec, pkg, name string, allowe
 		return
 	}
 	if slices.ContainsFunc(impure, func(p string) bool { return isWithin(name, p) }) {
-		h.errorAt(spec, "%s must not import %s: deterministic packages do no I/O and draw no randomness", pkg, name)
+		h.errorAt(spec, "%s must not import %s: deterministic packages must not use I/O or randomness", pkg, name)
 	}
 	thirdParty := strings.Contains(strings.Split(name, "/")[0], ".")
 	if thirdParty && !slices.ContainsFunc(allowed, func(p string) bool { return isWithin(name, p) }) {
-		h.errorAt(spec, "%s must not import %s: a library's change could change what the ledger computes", pkg, name)
+		h.errorAt(spec, "%s must not import %s: a change in the library could change what the ledger computes", pkg, name)
 	}
 }
 
@@ -400,7 +400,7 @@ func (h codebase) checkMapRanges() {
 		lines := bytes.Split(f.text, []byte("\n"))
 		report := func(n ast.Node) {
 			if !mapOrder.Match(lines[h.fset.Position(n.Pos()).Line-1]) {
-				h.errorAt(n, "%s goes over a map: its order differs from run to run; sort, or say `// any order: why`", f.pkg)
+				h.errorAt(n, "%s iterates over a map, whose order is random; sort the keys or add the comment `// any order: <reason>`", f.pkg)
 			}
 		}
 		ast.Inspect(f.tree, func(n ast.Node) bool {
@@ -483,7 +483,7 @@ func (h codebase) checkPackageComments() {
 	}
 	for _, pkg := range slices.Sorted(maps.Keys(first)) {
 		if !documented[pkg] {
-			h.errorAt(first[pkg].tree.Name, "package %s has no doc.go that says what it promises and what it never does", pkg)
+			h.errorAt(first[pkg].tree.Name, "package %s needs a doc.go that describes what it does and what it never does", pkg)
 		}
 	}
 }
@@ -499,7 +499,7 @@ func (h codebase) hasPackageComment(f source) bool {
 func (h codebase) checkSizes() {
 	for _, f := range h.files {
 		if f.lines > maxFileLines {
-			h.errorAt(f.tree.Name, "%d lines: a file has at most %d; split it by noun", f.lines, maxFileLines)
+			h.errorAt(f.tree.Name, "file has %d lines, but the limit is %d; split it by topic", f.lines, maxFileLines)
 		}
 		if f.test {
 			continue
@@ -511,7 +511,7 @@ func (h codebase) checkSizes() {
 			}
 			length := h.fset.Position(function.End()).Line - h.fset.Position(function.Pos()).Line + 1
 			if length > maxFunctionLines {
-				h.errorAt(function, "%s has %d lines: a function has at most %d", function.Name.Name, length, maxFunctionLines)
+				h.errorAt(function, "function %s has %d lines, but the limit is %d", function.Name.Name, length, maxFunctionLines)
 			}
 		}
 	}
@@ -525,12 +525,12 @@ func (h codebase) checkBannedFunctions() {
 			switch n := n.(type) {
 			case *ast.FuncDecl:
 				if n.Recv == nil && n.Name.Name == "init" {
-					h.errorAt(n, "init function: wiring happens in cmd, where one can see it")
+					h.errorAt(n, "init functions are not allowed; do the wiring explicitly in cmd")
 				}
 			case *ast.CallExpr:
 				if s, ok := n.Fun.(*ast.SelectorExpr); ok && f.test && isTestingParam(s.X) &&
 					slices.Contains([]string{"Skip", "Skipf", "SkipNow"}, s.Sel.Name) {
-					h.errorAt(n, "skipped test: a test that does not run protects nothing")
+					h.errorAt(n, "tests must not be skipped")
 				}
 			}
 			return true
@@ -562,7 +562,7 @@ func (h codebase) checkMachineSpecificStrings() {
 		}
 		for i, line := range bytes.Split(text, []byte("\n")) {
 			if found := machineSpecific.Find(line); found != nil {
-				h.Errorf("%s:%d: %q belongs to one machine, not to the project", name, i+1, strings.TrimSpace(string(found)))
+				h.Errorf("%s:%d: %q is specific to one machine and does not belong in the project", name, i+1, strings.TrimSpace(string(found)))
 			}
 		}
 	})

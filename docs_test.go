@@ -37,7 +37,7 @@ func TestDocumentation(t *testing.T) {
 	for name, text := range pages {
 		for _, found := range namedTest.FindAllStringSubmatch(text, -1) {
 			if !strings.Contains(tests.String(), "\nfunc "+found[1]+"(") {
-				t.Errorf("%s names %s, which is not there", name, found[1])
+				t.Errorf("%s refers to the test %s, which does not exist", name, found[1])
 			}
 		}
 		for _, found := range textLink.FindAllStringSubmatch(text, -1) {
@@ -46,9 +46,9 @@ func TestDocumentation(t *testing.T) {
 				target = name
 			}
 			if _, err := os.Stat(target); err != nil {
-				t.Errorf("%s links to %s, which is not there", name, found[1])
+				t.Errorf("%s links to %s, which does not exist", name, found[1])
 			} else if id != "" && !hasHeading(pages[target], id) {
-				t.Errorf("%s links to %s#%s, which is no heading there", name, found[1], id)
+				t.Errorf("%s links to %s#%s, but that heading does not exist", name, found[1], id)
 			}
 		}
 	}

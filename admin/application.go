@@ -71,7 +71,7 @@ func (s *Service) findApplication(ctx context.Context, call api.Call) (*director
 	}
 	a, ok := view.Application(directory.ApplicationID(call.ID))
 	if !ok {
-		return nil, directory.Errorf(directory.KindNotFound, "", "there is no application %q", call.ID)
+		return nil, directory.Errorf(directory.KindNotFound, "", "application %q not found", call.ID)
 	}
 	return a, nil
 }
@@ -107,7 +107,7 @@ func (s *Service) rotateApplicationSecret(ctx context.Context, call api.Call, _ 
 		case a.IsPublic():
 			return directory.Errorf(directory.KindConflict, "", "a public application has no secret")
 		case a.IsRotating():
-			return directory.Errorf(directory.KindConflict, "", "the last rotation of this secret is not finished")
+			return directory.Errorf(directory.KindConflict, "", "a secret rotation is already in progress; finish it first")
 		}
 		a.SecretHash, a.PreviousHash = hash, a.SecretHash
 		return nil

@@ -56,7 +56,7 @@ func attributeNames(o *state.Organization) []string {
 func validateWithheld(o *state.Organization, withheld []string) error {
 	for _, name := range withheld {
 		if strings.Contains(name, ":") && !slices.Contains(o.Record().Withheld, name) && !directory.ListsAttribute(attributeNames(o), name) {
-			return directory.Errorf(directory.KindInvalid, "withheld_attributes", "no schema of the organization has the attribute %q", name)
+			return directory.Errorf(directory.KindInvalid, "withheld_attributes", "attribute %q is not defined in any of the organization's schemas", name)
 		}
 	}
 	return nil

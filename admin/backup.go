@@ -29,7 +29,7 @@ func (s *Service) getBackup(ctx context.Context, call api.Call, _ api.None) (api
 	name := fmt.Sprintf("%s-%d-%s.backup", s.deps.Region.ID, view.Seq(), last.Format("20060102T150405Z"))
 	return api.Download{Name: name, Write: func(ctx context.Context, to io.WriteCloser) error {
 		if !s.backupMu.TryLock() {
-			return directory.Unavailable(10*time.Second, nil, "this node is making another backup")
+			return directory.Unavailable(10*time.Second, nil, "another backup is already in progress on this node")
 		}
 		defer s.backupMu.Unlock()
 		w := countingWriter{to, new(atomic.Uint64)}

@@ -26,7 +26,7 @@ func (s *Service) createBackup(ctx context.Context, call api.Call, _ api.None) (
 		return api.Download{}, err
 	}
 	if view.QuietSince() != 0 {
-		return api.Download{}, directory.Errorf(directory.KindConflict, "", "a region in quiet mode writes no backups, because it may be a drill: domicile quiet end")
+		return api.Download{}, directory.Errorf(directory.KindConflict, "", "cannot create a backup in quiet mode, because the region may be a drill; run domicile quiet end first")
 	}
 	// Listing has a short timeout, so an unreachable location fails within seconds.
 	if _, err := recovery.List(ctx, s.deps.Backups); err != nil {
@@ -78,10 +78,10 @@ func (s *Service) addBackup(ctx context.Context, call api.Call, out *json.Encode
 // toAPIBackupError converts an error from Store.Add to an API error.
 func toAPIBackupError(err error) error {
 	if _, ok := errors.AsType[*backup.EarlierRegionError](err); ok {
-		return directory.Errorf(directory.KindConflict, "", "no backup was taken: %s", err)
+		return directory.Errorf(directory.KindConflict, "", "no backup was created: %s", err)
 	}
 	if errors.Is(err, backup.ErrBusy) {
-		return directory.Unavailable(10*time.Second, nil, "this node is making another backup")
+		return directory.Unavailable(10*time.Second, nil, "another backup is already in progress on this node")
 	}
 	if known, ok := errors.AsType[*directory.Error](err); ok {
 		return known

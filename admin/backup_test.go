@@ -56,16 +56,16 @@ func TestBackup(t *testing.T) {
 	name := apitest.Run(t, h, api.Do.GetBackup, apitest.AsOperator()).Name
 	parts := regexp.MustCompile(`^us-[1-9]\d*-(\d{8}T\d{6}Z)\.backup$`).FindStringSubmatch(name)
 	if parts == nil {
-		t.Fatalf("it is called %s", name)
+		t.Fatalf("unexpected backup name %s", name)
 	}
 	if last, err := time.Parse("20060102T150405Z", parts[1]); err != nil || last.Before(before) {
-		t.Errorf("the last change in it was at %s", parts[1])
+		t.Errorf("the backup name has an invalid or outdated time: %s", parts[1])
 	}
 
 	diskErr := errors.New("the disk is full")
 	h.Cluster.Fail(diskErr)
 	if err := h.downloadBackup(t, new(downloadBuffer)); !errors.Is(err, diskErr) {
-		t.Errorf("answered %v", err)
+		t.Errorf("got error %v, want the disk error", err)
 	}
 	h.Cluster.Fail(nil)
 	if err := h.downloadBackup(t, new(downloadBuffer)); err != nil {
@@ -83,11 +83,11 @@ func TestBackup_recordsLastCompleteBackup(t *testing.T) {
 		return apitest.Run(t, h, api.Do.GetLastBackup, apitest.AsOperator())
 	}
 	if got := last(); got.At != nil || !got.Late {
-		t.Errorf("before the first one: %+v", got)
+		t.Errorf("before the first backup: %+v", got)
 	}
 	closeErr := errors.New("the reader has gone")
 	if err := take(&downloadBuffer{closeErr: closeErr}); !errors.Is(err, closeErr) || last().At != nil {
-		t.Errorf("one that was cut off: %v, noted as %+v", err, last())
+		t.Errorf("interrupted backup: error %v, recorded as %+v", err, last())
 	}
 	complete := new(downloadBuffer)
 	if err := take(complete); err != nil {
@@ -95,14 +95,14 @@ func TestBackup_recordsLastCompleteBackup(t *testing.T) {
 	}
 	got := last()
 	if got.At == nil || got.By != "operator" || got.Size != uint64(complete.Len()) || got.Seq == 0 || got.Late {
-		t.Errorf("noted as %+v, has %d bytes", got, complete.Len())
+		t.Errorf("backup recorded as %+v, but it has %d bytes", got, complete.Len())
 	}
 	h.Ledger.MustApply("", &command.NoteBackup{Began: directory.Time(got.At.Add(-time.Hour).UnixMicro()), Size: 1})
 	if now := last(); now.Size != got.Size {
-		t.Errorf("one that began earlier took its place: %+v", now)
+		t.Errorf("an older backup replaced the latest one: %+v", now)
 	}
 	h.Ledger.Advance(25 * time.Hour)
 	if !last().Late {
-		t.Error("nobody is warned after a day")
+		t.Error("the backup is not reported as late after a day")
 	}
 }

@@ -50,7 +50,7 @@ func (s *Service) deleteCredentials(ctx context.Context, call api.Call, _ api.No
 	}
 	credentials, ok := view.CredentialsByHandle(call.ID)
 	if !ok || credentials.Organization != directory.OrganizationID(call.Organization) {
-		return api.None{}, directory.Errorf(directory.KindNotFound, "", "the organization has no credentials %q", call.ID)
+		return api.None{}, directory.Errorf(directory.KindNotFound, "", "credentials %q not found", call.ID)
 	}
 	_, err = s.Propose(ctx, call, &command.DeleteCredentials{Email: credentials.Email})
 	return api.None{}, err

@@ -66,7 +66,7 @@ func TestConnectionRequest_includesDirectorySync(t *testing.T) {
 	in.DirectorySync = true
 	r := h.CreateRequest(t, org, in, "submit")
 	if last := r.Changes[len(r.Changes)-1]; !r.DirectorySync || last.Field != "scim" || last.From != "off" || last.To != "approved" {
-		t.Fatalf("it would change %+v", r.Changes)
+		t.Fatalf("unexpected changes %+v", r.Changes)
 	}
 	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org), apitest.OrganizationPatch(`{"plan": "basic"}`))
 	apitest.WantRejected(t, h, api.Do.ApproveConnectionRequest, apitest.AsOperator(org, r.ID), directory.KindForbidden, "directory_sync", api.ConnectionRequestApproval{

@@ -60,7 +60,7 @@ func TestFields_surviveRoundTrip(t *testing.T) {
 				t.Errorf("%s: the sample has no %s", name, field)
 			}
 			if !reflect.DeepEqual(sample.Field(i).Interface(), stored.Field(i).Interface()) {
-				t.Errorf("%s: %s was %v and is %v", name, field, sample.Field(i), stored.Field(i))
+				t.Errorf("%s: %s changed from %v to %v", name, field, sample.Field(i), stored.Field(i))
 			}
 		}
 	}

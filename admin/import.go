@@ -28,7 +28,7 @@ func (s *Service) importPart(ctx context.Context, call api.Call, in api.ImportPa
 			return err
 		}
 		if view.Level() < command.EighthLevel || s.deps.Resources == nil {
-			return directory.Unavailable(5*time.Second, nil, "the region imports once all of its nodes run this release")
+			return directory.Unavailable(5*time.Second, nil, "cannot import until all nodes of the region run this release")
 		}
 		draft := importer.NewDraft(view, s.deps.Try)
 		if out, err = s.withDraft(draft).importIntoDraft(ctx, call, draft, &in); err != nil || in.DryRun {
@@ -93,7 +93,7 @@ func (s *Service) importOrganization(ctx context.Context, call api.Call, in *api
 		next.ReferenceID = in.ReferenceID
 		return s.putOrganization(ctx, call, &next)
 	case in.New == nil:
-		return directory.Errorf(directory.KindNotFound, "", "there is no such organization")
+		return directory.Errorf(directory.KindNotFound, "", "organization not found")
 	}
 	created, err := s.createOrganization(ctx, call, api.NewOrganization{Slug: in.New.Slug, OrganizationFields: api.OrganizationFields{
 		Name: in.New.Name, Domains: dropPublicEmailDomains(in.New.Domains, row), Suspended: in.New.Suspended, ReferenceID: in.ReferenceID,
@@ -109,7 +109,7 @@ func dropPublicEmailDomains(domains []string, row *api.ImportOutcome) []string {
 		own, _ := publicsuffix.EffectiveTLDPlusOne(input.FoldDomain(domain))
 		public := connection.IsPublicEmailDomain(own)
 		if public {
-			row.Notes = append(row.Notes, "without the domain "+domain+": it belongs to a mail service that is open to everybody")
+			row.Notes = append(row.Notes, "skipped the domain "+domain+": it belongs to a public email service")
 		}
 		return public
 	})
@@ -132,7 +132,7 @@ func (s *Service) importConnection(ctx context.Context, call api.Call, in api.Ne
 		return nil
 	}
 	if in.ClientSecret == "" && in.AuthMethod != string(directory.AuthPrivateKey) {
-		return directory.Errorf(directory.KindInvalid, "client_secret", "its client secret is masked or missing: create the connection yourself, and import again")
+		return directory.Errorf(directory.KindInvalid, "client_secret", "the client secret is masked or missing; create the connection manually and import again")
 	}
 	domains := dropPublicEmailDomains(in.Domains, row)
 	if len(domains) == 0 && len(in.Domains) > 0 && in.JustInTime { // Without domains, the connection would admit users from any domain.
@@ -142,7 +142,7 @@ func (s *Service) importConnection(ctx context.Context, call api.Call, in api.Ne
 	in.Domains = domains
 	created, err := s.connections.Put(ctx, call, in)
 	row.Outcome, row.ID = api.ImportCreated, created.ID
-	row.Notes = append(row.Notes, "it has a new redirect URI, which must be registered at the provider: see domicile connection get")
+	row.Notes = append(row.Notes, "the connection has a new redirect URI, which must be registered with the identity provider; see domicile connection get")
 	return err
 }
 
@@ -188,10 +188,9 @@ func (s *Service) importEndpoint(ctx context.Context, call api.Call, in *api.Imp
 	})
 	switch directory.KindOf(err) {
 	case directory.KindReplayed:
-		return directory.Errorf(directory.KindConflict, "token_sha256", "this token was imported before and has been revoked, so it does not come back: "+
-			"import without it, and give the identity provider a new one (domicile token create)")
+		return directory.Errorf(directory.KindConflict, "token_sha256", "this token was imported before and has been revoked; import without it and give the identity provider a new one (domicile token create)")
 	case directory.KindConflict:
-		return directory.Errorf(directory.KindConflict, "token_sha256", "another organization has this token, and the token is what tells them apart")
+		return directory.Errorf(directory.KindConflict, "token_sha256", "another organization already uses this token; each organization needs its own")
 	}
 	return err
 }

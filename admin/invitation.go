@@ -58,7 +58,7 @@ func (s *Service) sendInvitation(ctx context.Context, call api.Call, in api.Invi
 			resend.ExpectSent = invitation.Sent
 		}
 		if s.deps.Now().Before(time.UnixMicro(int64(resend.ExpectSent + directory.InvitationResendInterval))) {
-			return directory.Errorf(directory.KindConflict, "", "the link was mailed less than a minute ago")
+			return directory.Errorf(directory.KindConflict, "", "the invitation was sent less than a minute ago; try again later")
 		}
 		_, err = s.Propose(ctx, call, resend)
 		return err
@@ -74,14 +74,14 @@ func validateInvitedUser(in *api.NewUser) error {
 		return err
 	}
 	if len(in.DisplayName) > maxDisplayName {
-		return directory.Errorf(directory.KindInvalid, "display_name", "%s must have at most %d characters", "display_name", maxDisplayName)
+		return directory.Errorf(directory.KindInvalid, "display_name", "%s must be at most %d characters", "display_name", maxDisplayName)
 	}
 	return directory.ValidateText("display_name", in.DisplayName)
 }
 
 func validateEmail(address string) error {
 	if directory.EmailDomain(address) == "" || len(address) > maxEmailLength {
-		return directory.Errorf(directory.KindInvalid, "email", "%q is not an e-mail address", directory.Truncate(address, maxEmailLength))
+		return directory.Errorf(directory.KindInvalid, "email", "%q is not a valid email address", directory.Truncate(address, maxEmailLength))
 	}
 	return nil
 }

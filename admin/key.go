@@ -48,7 +48,7 @@ func (s *Service) createKey(ctx context.Context, call api.Call, in api.NewRegion
 	}
 	for _, permission := range in.Rights {
 		if subject, _, _ := strings.Cut(permission, ":"); call.Organization != "" && slices.Contains(regionSubjects, subject) {
-			return api.CreatedKey{}, directory.Errorf(directory.KindInvalid, "rights", "a key of an organization cannot have the right %s", permission)
+			return api.CreatedKey{}, directory.Errorf(directory.KindInvalid, "rights", "an organization's API key cannot have the %s permission", permission)
 		}
 	}
 	view, secret, err := s.mintKey(ctx, call, key, in.Expires, defaultKeyLifetime)
@@ -80,13 +80,13 @@ func (s *Service) mintKey(ctx context.Context, call api.Call, key *directory.Key
 	}
 	if byKey && key.Expires > creator.Expires {
 		if expires != nil {
-			return nil, "", directory.Errorf(directory.KindInvalid, "expires_at", "expires_at must not be after the end of the key that asks")
+			return nil, "", directory.Errorf(directory.KindInvalid, "expires_at", "expires_at must not be later than the expiry of the API key used for this request")
 		}
 		key.Expires = creator.Expires
 	}
 	for _, permission := range key.Rights {
 		if !call.HasScope(permission) {
-			return nil, "", directory.Errorf(directory.KindForbidden, "", "the key that asks has not the right %s, and cannot give it", permission)
+			return nil, "", directory.Errorf(directory.KindForbidden, "", "this API key lacks the %s permission and cannot grant it", permission)
 		}
 	}
 	for i, name := range key.Organizations {
@@ -95,7 +95,7 @@ func (s *Service) mintKey(ctx context.Context, call api.Call, key *directory.Key
 			o, ok = view.OrganizationBySlug(string(name))
 		}
 		if !ok {
-			return nil, "", directory.Errorf(directory.KindInvalid, "organizations", "there is no organization %q", name)
+			return nil, "", directory.Errorf(directory.KindInvalid, "organizations", "organization %q not found", name)
 		}
 		key.Organizations[i] = o.Record().ID
 	}
@@ -135,7 +135,7 @@ func inheritedCreators(view *state.View, creator *directory.Key) []string {
 // KindForbidden if the caller is an API key.
 func (s *Service) createConsoleLink(ctx context.Context, call api.Call, _ api.None) (api.ConsoleLink, error) {
 	if len(call.Rights) > 0 {
-		return api.ConsoleLink{}, directory.Errorf(directory.KindForbidden, "", "only the operator may open the console, and no key")
+		return api.ConsoleLink{}, directory.Errorf(directory.KindForbidden, "", "an API key cannot create a console link; use the operator token")
 	}
 	key := &directory.Key{Kind: directory.KeyConsoleLink, KeyFields: directory.KeyFields{Name: "Console in a browser"}}
 	_, secret, err := s.mintKey(ctx, call, key, nil, consoleLinkLifetime)

@@ -56,16 +56,16 @@ func TestKeys_flaggedWhenCreatorLosesAccess(t *testing.T) {
 		return apitest.Run(t, h, api.Do.ListOrganizationKeys, apitest.AsOperator(id)).Keys[0].MakerLeft
 	}
 	if flagged() {
-		t.Error("she is an owner")
+		t.Error("the key is flagged although its creator is an owner")
 	}
 	apitest.Run(t, h, api.Do.TakeRole, apitest.AsOperator(id, ann, "owner"))
 	if !flagged() {
-		t.Error("she is no owner")
+		t.Error("the key is not flagged although its creator is no longer an owner")
 	}
 	apitest.Run(t, h, api.Do.GiveRole, apitest.AsOperator(id, ann, "owner"), api.RoleGiven{})
 	apitest.Run(t, h, api.Do.DeleteUser, apitest.AsOperator(id, ann))
 	if !flagged() {
-		t.Error("she is deleted")
+		t.Error("the key is not flagged although its creator was deleted")
 	}
 }
 
@@ -82,13 +82,13 @@ func TestKeys_cannotOutliveCreator(t *testing.T) {
 	}
 	child := api.NewRegionKey{NewKey: api.NewKey{Name: "y", Rights: []string{"keys:read"}}}
 	if got := apitest.Run(t, h, api.Do.CreateKey, api.Call{Caller: caller}, child); !got.Expires.Equal(parent.Expires) {
-		t.Errorf("it ends at %s, its maker at %s", got.Expires, parent.Expires)
+		t.Errorf("the key expires at %s, but its creator at %s", got.Expires, parent.Expires)
 	}
 	child.Expires = in(2 * time.Hour)
 	apitest.WantRejected(t, h, api.Do.CreateKey, api.Call{Caller: caller}, directory.KindInvalid, "expires_at", child)
 	h.Ledger.Advance(time.Hour)
 	if _, err := h.CallerByKey(t.Context(), string(parent.Secret), ""); directory.KindOf(err) != directory.KindUnauthenticated {
-		t.Errorf("after its end: %v", err)
+		t.Errorf("after the key expired: %v", err)
 	}
 	if keys := apitest.Run(t, h, api.Do.ListKeys, apitest.AsOperator()).Keys; len(keys) != 0 {
 		t.Errorf("keys %+v", keys)

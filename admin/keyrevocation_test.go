@@ -45,7 +45,7 @@ func (f *keyChain) wantOnlyUnrelated(t *testing.T) {
 		names = append(names, key.Name)
 	}
 	if fmt.Sprint(names) != "[Unrelated]" {
-		t.Errorf("keys %v are left", names)
+		t.Errorf("remaining keys are %v, want only the unrelated key", names)
 	}
 }
 

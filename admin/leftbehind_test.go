@@ -37,11 +37,11 @@ func TestProvisionedResources_editableOnlyWhenSCIMIsOff(t *testing.T) {
 	_, err = api.Run(t.Context(), h.Service, api.Do.UpdateUser, apitest.AsOperator(org, "ann"), parseUserPatch(t, `{"display_name":" "}`))
 	apitest.WantError(t, err, directory.KindInvalid, "display_name")
 	if got := apitest.Run(t, h, api.Do.UpdateUser, apitest.AsOperator(org, "ann"), parseUserPatch(t, `{"display_name":"Ann \"A\" Lee"}`)).DisplayName; got != `Ann "A" Lee` {
-		t.Errorf("she is called %q", got)
+		t.Errorf("unexpected display name %q", got)
 	}
 	o, _ := h.Ledger.FSM.View().Organization(id)
 	if ann, _ := o.User("ann"); !strings.Contains(ann.Attributes.Text(), `"displayName":"Ann \"A\" Lee"`) {
-		t.Errorf("her document is %s", ann.Attributes)
+		t.Errorf("the SCIM document lacks the new display name: %s", ann.Attributes)
 	}
 	apitest.Run(t, h, api.Do.DeleteUser, apitest.AsOperator(org, "ann"), api.UserDeletion{})
 	apitest.Run(t, h, api.Do.DeleteGroup, apitest.AsOperator(org, "staff"), api.None{})

@@ -17,7 +17,7 @@ import (
 // if a user is unknown or is the root user, and KindTooLarge for more than directory.MaxConvert users.
 func (s *Service) convertUsers(ctx context.Context, call api.Call, in api.UserConversion) (api.UserConversionResult, error) {
 	if len(in.IDs) == 0 {
-		return api.UserConversionResult{}, directory.Errorf(directory.KindInvalid, "ids", "select at least one person")
+		return api.UserConversionResult{}, directory.Errorf(directory.KindInvalid, "ids", "select at least one user")
 	}
 	o, err := s.Organization(ctx, call)
 	if err != nil {

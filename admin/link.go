@@ -77,7 +77,7 @@ func (s *Service) deleteLink(ctx context.Context, call api.Call, _ api.None) (ap
 	}
 	i := slices.IndexFunc(links, func(l *directory.Link) bool { return linkID(l) == call.ChildID })
 	if i < 0 {
-		return api.None{}, directory.Errorf(directory.KindNotFound, "", "the user has no sign-in link %q", call.ChildID)
+		return api.None{}, directory.Errorf(directory.KindNotFound, "", "linked account %q not found for this user", call.ChildID)
 	}
 	return api.None{}, s.unlink(ctx, call, links[i])
 }

@@ -42,7 +42,7 @@ func TestLogs_searchByUserDateAndEvent(t *testing.T) {
 		"by address":        {api.AuditQuery{User: "Ann.Lee@acme.example"}, []string{"user.deleted", "user.invited"}},
 		"by part of a name": {api.AuditQuery{User: "lee"}, []string{"user.deleted", "user.invited"}},
 		"by a value":        {api.AuditQuery{Search: "ann.l"}, []string{"user.deleted", "user.invited"}},
-		"nobody":            {api.AuditQuery{User: "bob"}, nil},
+		"unknown user":      {api.AuditQuery{User: "bob"}, nil},
 		"on a day":          {api.AuditQuery{User: "lee", Period: api.Period{Since: "2030-01-30", Until: "2030-01-30"}}, []string{"user.invited"}},
 		"since a time":      {api.AuditQuery{User: "lee", Period: api.Period{Since: "2030-01-31T10:00:00+01:00"}}, []string{"user.deleted"}},
 		"by event":          {api.AuditQuery{Event: "user.", Period: api.Period{Until: "2030-01-30"}}, []string{"user.invited"}},
@@ -51,7 +51,7 @@ func TestLogs_searchByUserDateAndEvent(t *testing.T) {
 		"with a star":       {api.AuditQuery{Event: "user.*"}, []string{"user.deleted", "user.invited"}},
 		"in capitals":       {api.AuditQuery{Event: "User.Deleted"}, []string{"user.deleted"}},
 		"by what changed":   {api.AuditQuery{Search: "display_name"}, []string{"user.deleted", "user.invited"}},
-		"by a whole letter": {api.AuditQuery{User: "Ann Lee <ann.lee@acme.example>"}, []string{"user.deleted", "user.invited"}},
+		"by name and email": {api.AuditQuery{User: "Ann Lee <ann.lee@acme.example>"}, []string{"user.deleted", "user.invited"}},
 	} {
 		if got := h.auditEvents(t, org, c.query); !slices.Equal(got, c.want) {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
@@ -61,7 +61,7 @@ func TestLogs_searchByUserDateAndEvent(t *testing.T) {
 	apitest.WantRejected(t, h, api.Do.ListSyncLog, apitest.AsOperator(org), directory.KindInvalid, "until", api.SyncQuery{Period: api.Period{Since: "2030-02-01", Until: "2030-01-01"}})
 	for _, query := range []string{"EVE@acme.example", "eve"} {
 		if rows := apitest.Run(t, h, api.Do.ListSignIns, apitest.AsOperator(org), api.SignInQuery{User: query}).Rows; len(rows) != 1 || rows[0].Email != "eve@acme.example" {
-			t.Errorf("%s finds %+v", query, rows)
+			t.Errorf("searching for %s returned %+v", query, rows)
 		}
 	}
 	for query, want := range map[string]int{"ann lee": 2, "ann.lee@acme.example": 2, "eve": 0} {
@@ -90,7 +90,7 @@ func TestSaveSyncLog_writesSpreadsheetSafeCSV(t *testing.T) {
 	}
 	text, hasBOM := strings.CutPrefix(file.String(), "\ufeff")
 	if !hasBOM || !strings.Contains(text, "\r\n") {
-		t.Error("no mark of UTF-8, or no line of RFC 4180")
+		t.Error("the file lacks a byte order mark or CRLF line endings")
 	}
 	table, err := csv.NewReader(strings.NewReader(text)).ReadAll()
 	if err != nil || len(table) != 1+40*len(names) {
@@ -100,14 +100,14 @@ func TestSaveSyncLog_writesSpreadsheetSafeCSV(t *testing.T) {
 	for i, row := range table[1:] {
 		for _, cell := range row {
 			if cell != "" && strings.ContainsAny(cell[:1], "=+-@\t\r") {
-				t.Errorf("a cell begins a formula: %q", cell)
+				t.Errorf("a cell starts like a formula: %q", cell)
 			}
 		}
 		if want := names[len(names)-1-i%len(names)]; strings.TrimPrefix(row[name], "'") != want {
 			t.Errorf("%q is read as %q", want, row[name])
 		}
 		if !strings.HasSuffix(row[timeColumn], "Z") {
-			t.Errorf("a time without its zone: %q", row[timeColumn])
+			t.Errorf("the time has no zone: %q", row[timeColumn])
 		}
 	}
 }

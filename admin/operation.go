@@ -24,26 +24,26 @@ func Allow(call api.Call, need api.Permission) error {
 	case region && call.Caller.Organization != "":
 		return operatorOnlyError()
 	case region && len(call.Organizations) > 0 && !listsOrganizations:
-		return directory.Errorf(directory.KindForbidden, "", "this key is limited to some organizations, and this is about the region")
+		return directory.Errorf(directory.KindForbidden, "", "this API key is limited to specific organizations and cannot perform operations on the region")
 	case !region && !call.CanAccess(call.Organization), region && call.Authority != api.Operator:
 		return ledger.OrganizationNotFound(directory.OrganizationID(call.Organization))
 	case call.Can(need):
 		return nil
 	case call.Authority.AtLeast(need.MinAuthority) && call.Guest:
-		return directory.Errorf(directory.KindForbidden, "", "you cannot do this with a setup link: ask an owner of the organization")
+		return directory.Errorf(directory.KindForbidden, "", "you cannot do this with a setup link; ask an owner of the organization")
 	case call.Authority.AtLeast(need.MinAuthority):
-		return directory.Errorf(directory.KindForbidden, "", "this key has not the right %s", need.Scope)
+		return directory.Errorf(directory.KindForbidden, "", "this API key lacks the %s permission", need.Scope)
 	case call.Authority == api.BreakGlass && api.Owner.AtLeast(need.MinAuthority):
-		return directory.Errorf(directory.KindForbidden, "", "a break-glass session may change the settings of sign-in only")
+		return directory.Errorf(directory.KindForbidden, "", "a break-glass session can change only the sign-in settings")
 	case need.MinAuthority == api.Administrator:
-		return directory.Errorf(directory.KindForbidden, "", "only the organization's owners and administrators may do this")
+		return directory.Errorf(directory.KindForbidden, "", "only the organization's owners and administrators can do this")
 	case api.Owner.AtLeast(need.MinAuthority):
-		return directory.Errorf(directory.KindForbidden, "", "only the organization's owners may do this")
+		return directory.Errorf(directory.KindForbidden, "", "only the organization's owners can do this")
 	default:
 		return operatorOnlyError()
 	}
 }
 
 func operatorOnlyError() error {
-	return directory.Errorf(directory.KindForbidden, "", "only the operator of the service may do this")
+	return directory.Errorf(directory.KindForbidden, "", "only the operator of the service can do this")
 }

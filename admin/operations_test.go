@@ -50,7 +50,7 @@ func TestOperations(t *testing.T) {
 	for _, o := range protectedOperations() {
 		t.Run(o.ID, func(t *testing.T) {
 			if !slices.Contains(strings.Fields(operationsByAuthority[o.MinAuthority]), o.ID) {
-				t.Fatalf("authority %d may do it, and this test does not say so", o.MinAuthority)
+				t.Fatalf("the operation requires authority %d, but operationsByAuthority does not list it there", o.MinAuthority)
 			}
 			listed++
 			wantRejected := func(call api.Call, kind directory.Kind) {
@@ -69,7 +69,7 @@ func TestOperations(t *testing.T) {
 		})
 	}
 	if want := len(strings.Fields(strings.Join(slices.Collect(maps.Values(operationsByAuthority)), " "))); listed != want {
-		t.Errorf("%d operations are there, and %d are in the list of this test", listed, want)
+		t.Errorf("found %d operations, but operationsByAuthority lists %d", listed, want)
 	}
 }
 

@@ -14,7 +14,7 @@ func TestMembers(t *testing.T) {
 		t.Helper()
 		for _, member := range apitest.Run(t, h, api.Do.ListMembers, apitest.AsOperator()).Members {
 			if member.Leader != (member.Node == want) {
-				t.Fatalf("%s leads: %t", member.Node, member.Leader)
+				t.Fatalf("node %s has leader = %t", member.Node, member.Leader)
 			}
 		}
 	}

@@ -220,7 +220,7 @@ func (s *Service) updateOrganization(ctx context.Context, call api.Call, in api.
 		}
 		if org.SignIn.RequireSSO && !wasRequired && call.Authority != api.Operator && o.HasEnabledConnection() && connection.LastSignIn(o) == 0 {
 			return directory.Errorf(directory.KindConflict, "sign_in.require_sso",
-				"nobody has signed in through the identity provider yet: try that first, or people would be locked out")
+				"no user has signed in through the identity provider yet; sign in that way first so that users are not locked out")
 		}
 		result, err := s.Propose(ctx, call, &command.UpdateOrganization{ExpectVersion: org.Version, OrganizationFields: command.OrganizationFields(org.OrganizationFields)})
 		if err != nil {
@@ -242,7 +242,7 @@ func checkOperatorOnlyFields(authority api.Authority, names []string) error {
 	for _, name := range names {
 		forOwners := slices.ContainsFunc(fields, func(f api.Field) bool { return f.Path == name && f.Tag.Get("may") == "owner" })
 		if authority != api.Operator && !forOwners {
-			return directory.Errorf(directory.KindForbidden, name, "%s is for the operator of the service to change", name)
+			return directory.Errorf(directory.KindForbidden, name, "only the operator of the service can change %s", name)
 		}
 	}
 	return nil
@@ -282,7 +282,7 @@ const maxEmailLength = 254
 
 func validateOrganization(org *directory.Organization) error {
 	if len(org.RootEmail) > maxEmailLength {
-		return directory.Errorf(directory.KindInvalid, "root.email", "an e-mail address has at most %d characters", maxEmailLength)
+		return directory.Errorf(directory.KindInvalid, "root.email", "an email address must be at most %d characters", maxEmailLength)
 	}
 	if err := directory.ValidateText("name", org.Name); err != nil {
 		return err
@@ -291,7 +291,7 @@ func validateOrganization(org *directory.Organization) error {
 		return err
 	}
 	if len(org.Principal) > maxPrincipalLength {
-		return directory.Errorf(directory.KindInvalid, "scim_principal", "%s must have at most %d characters", "scim_principal", maxPrincipalLength)
+		return directory.Errorf(directory.KindInvalid, "scim_principal", "%s must be at most %d characters", "scim_principal", maxPrincipalLength)
 	}
 	return org.Validate()
 }

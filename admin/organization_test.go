@@ -19,10 +19,10 @@ func TestCreateOrganization(t *testing.T) {
 	}})
 	if org.Name != "Acme Inc." || !slices.Equal(org.Domains, []string{"acme.example", "acme.test"}) ||
 		org.Root.Email != "root@acme.example" || org.Profile != "interop" {
-		t.Fatalf("made %+v", org)
+		t.Fatalf("created %+v", org)
 	}
 	if org.Created.Unix() == 0 || org.Modified != org.Created {
-		t.Fatalf("no stamp: %+v", org)
+		t.Fatalf("wrong timestamps: %+v", org)
 	}
 	if got := apitest.Run(t, h, api.Do.GetOrganization, apitest.AsOperator(org.ID)); got.Slug != "acme" || got.Created != org.Created {
 		t.Fatalf("got %+v", got)
@@ -122,7 +122,7 @@ func TestUpdateOrganization_restrictsOwnersToTheirFields(t *testing.T) {
 		apitest.WantRejected(t, h, api.Do.UpdateOrganization, apitest.AsOwner(org), directory.KindForbidden, field, apitest.OrganizationPatch(text))
 	}
 	if got := apitest.Run(t, h, api.Do.GetOrganization, apitest.AsOwner(org)); got.Name != "Acme 2" {
-		t.Fatalf("a refused change made %+v", got)
+		t.Fatalf("a rejected change modified the organization: %+v", got)
 	}
 }
 
@@ -157,8 +157,8 @@ func TestListOrganizations(t *testing.T) {
 		"too many":      {api.Paging{PageSize: 201}, "page_size"},
 		"negative":      {api.Paging{PageSize: -1}, "page_size"},
 		"not our token": {api.Paging{PageToken: "?"}, "page_token"},
-		"cut":           {api.Paging{PageToken: "zz"}, "page_token"},
-		"of nothing":    {api.Paging{PageToken: "AAAA"}, "page_token"},
+		"truncated":     {api.Paging{PageToken: "zz"}, "page_token"},
+		"not an ID":     {api.Paging{PageToken: "AAAA"}, "page_token"},
 		"long token":    {api.Paging{PageToken: strings.Repeat("A", 4000)}, "page_token"},
 	} {
 		t.Run(name, func(t *testing.T) {

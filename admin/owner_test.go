@@ -123,8 +123,8 @@ func ownerChangingRequests(t *testing.T) map[string]request {
 		"convert an owner by group":            convertRequest("invited", "mapped-id"),
 		"convert a deactivated owner":          convertRequest("invited", "inactive-id"),
 		"convert a member into an owner":       convertRequest("scim", "dormant-id"),
-		"rename everybody":                     newRequest(do.RenameUsers, api.UserRenaming{}),
-		"rename everybody as a dry run":        newRequest(do.RenameUsers, api.UserRenaming{DryRun: true}),
+		"rename all users":                     newRequest(do.RenameUsers, api.UserRenaming{}),
+		"rename all users as a dry run":        newRequest(do.RenameUsers, api.UserRenaming{DryRun: true}),
 		"change an owner's name":               newRequest(do.UpdateUser, parseUserPatch(t, `{"display_name":"X"}`), "owner-id"),
 		"change a deactivated owner's name":    newRequest(do.UpdateUser, parseUserPatch(t, `{"display_name":"X"}`), "inactive-id"),
 		"change an owner's address":            newRequest(do.UpdateUser, parseUserPatch(t, `{"email":"eve@acme.example"}`), "invited-id"),
@@ -134,10 +134,10 @@ func ownerChangingRequests(t *testing.T) map[string]request {
 		"promote a member":                     newRequest(do.GiveRole, api.RoleGiven{}, "member-id", "owner"),
 		"demote by giving a lower role":        newRequest(do.GiveRole, api.RoleGiven{}, "owner-id", "administrator"),
 		"give a role to an owner by group":     newRequest(do.GiveRole, api.RoleGiven{}, "mapped-id", "administrator"),
-		"take the role":                        newRequest(do.TakeRole, none, "owner-id", "owner"),
+		"remove the owner role":                newRequest(do.TakeRole, none, "owner-id", "owner"),
 		"delete the group of owners":           newRequest(do.DeleteGroup, none, "board"),
 		"delete the group of a deleted owner":  newRequest(do.DeleteGroup, none, "founders"),
-		"preview rules that make no owners":    newRequest(do.PreviewAccess, api.AccessTrial{}),
+		"preview mappings without owners":      newRequest(do.PreviewAccess, api.AccessTrial{}),
 		"preview a conversion into an owner": newRequest(do.PreviewAccess, api.AccessTrial{
 			AccessFields: currentMappings, Conversion: api.Conversion{Convert: []string{"dormant-id"}},
 		}),
@@ -164,7 +164,7 @@ func TestOwners_changedOnlyByAuthorizedCallers(t *testing.T) {
 					}
 				}
 				if after := c.fingerprint(); !slices.Equal(after, before) {
-					t.Errorf("a refusal changed\n%v to\n%v", before, after)
+					t.Errorf("a rejected request changed the state from\n%v to\n%v", before, after)
 				}
 				if err := r.run(c, apitest.AsOwner(c.org).Caller); err != nil {
 					t.Errorf("as an owner: %v", err)
@@ -230,7 +230,7 @@ func TestOwners_operatorIsNotChecked(t *testing.T) {
 	c := newOwnersFixture(t, command.MaxLevel)
 	c.Ledger.BeforeApply(func(sent command.Command) error {
 		if sent.ProtectOwners {
-			t.Errorf("%s is checked", sent.Payload.Kind())
+			t.Errorf("the operator's %s command has ProtectOwners set", sent.Payload.Kind())
 		}
 		return nil
 	})
@@ -245,7 +245,7 @@ func TestOwners_removingSignInMethodsRequiresOwnersWrite(t *testing.T) {
 	}
 	regionKey := apitest.Run(t, c.harness, api.Do.CreateKey, apitest.AsOperator(), api.NewRegionKey{NewKey: api.NewKey{Name: "x", Rights: []string{"organizations:write"}}})
 	if err := newRequest(api.Do.UpdateOrganization, root).run(c, c.authenticateKey(t, regionKey)); err != nil {
-		t.Fatalf("a key of the region sets the root user's address: %v", err)
+		t.Fatalf("setting the root user's address with a region key: %v", err)
 	}
 	c.mustApply(&command.PutRecovery{Email: "root@acme.example", Handle: "root", Hashes: []directory.Hash{{1}}})
 	c.mustApply(&command.PutConnection{ID: "idp", Issuer: "https://idp.example", ClientID: "client", ClientSecret: []byte("sealed"), Enabled: true})

@@ -8,7 +8,7 @@ func FuzzParseSessionPosition(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		if p, ok := parseSessionPosition(text); ok && p.String() != text {
-			t.Errorf("%q is read as %q", text, p)
+			t.Errorf("%q was parsed as %q", text, p)
 		}
 	})
 }

@@ -38,7 +38,7 @@ func validateProvisioningChange(settings *directory.Settings, o *state.Organizat
 		return nil
 	}
 	if !old.SCIM.CanTransitionTo(next.SCIM) {
-		return directory.Errorf(directory.KindConflict, "scim", "SCIM is %s and cannot become %s", old.SCIM, next.SCIM)
+		return directory.Errorf(directory.KindConflict, "scim", "cannot change the SCIM state from %s to %s", old.SCIM, next.SCIM)
 	}
 	if err := checkPlanAllowsSCIM(settings, next); err != nil {
 		return err
@@ -46,7 +46,7 @@ func validateProvisioningChange(settings *directory.Settings, o *state.Organizat
 	enabling := next.SCIM == directory.SCIMApproved || next.SCIM == directory.SCIMActive
 	if enabling && !settings.SCIMWithoutSignIn && settings.Allows(next.Plan).SignIn && !o.HasEnabledConnection() {
 		return directory.Errorf(directory.KindConflict, "scim",
-			"directory sync cannot become %s before single sign-on is set up: enable a connection first, or ask the operator to set scim_without_sign_in", next.SCIM)
+			"directory sync cannot become %s until single sign-on is set up; enable a connection first, or ask the operator to set scim_without_sign_in", next.SCIM)
 	}
 	return nil
 }
@@ -68,7 +68,7 @@ func checkPlanExists(settings *directory.Settings, plan string) error {
 	if settings.HasPlan(plan) {
 		return nil
 	}
-	return directory.Errorf(directory.KindInvalid, "plan", "the region's settings have no plan %q", directory.Truncate(plan, 100))
+	return directory.Errorf(directory.KindInvalid, "plan", "plan %q is not defined in the region's settings", directory.Truncate(plan, 100))
 }
 
 // checkPlanAllowsSCIM returns an error if SCIM is requested, approved or active although the organization's plan does

@@ -23,7 +23,7 @@ func TestQuiet(t *testing.T) {
 	}
 	apitest.Run(t, h, api.Do.EndQuiet, apitest.AsOperator(), api.EndQuiet{Drop: true})
 	if found := apitest.Run(t, h, api.Do.GetQuiet, apitest.AsOperator()); found.Mails != 1 {
-		t.Fatalf("a region that is not quiet forgot its mail: %+v", found)
+		t.Fatalf("EndQuiet dropped an email although the region was not in quiet mode: %+v", found)
 	}
 	view := h.Ledger.FSM.View()
 	var snapshot bytes.Buffer
@@ -34,14 +34,14 @@ func TestQuiet(t *testing.T) {
 		t.Fatal(err)
 	}
 	if h.Ledger.FSM.View().Digest() != view.Digest() {
-		t.Error("a restored region has another digest than the lost one")
+		t.Error("the restored region's digest differs from the original's")
 	}
 	if found := apitest.Run(t, h, api.Do.GetQuiet, apitest.AsOperator()); found.Since == nil || found.Mails != 1 {
 		t.Fatalf("the restored region: %+v", found)
 	}
 	apitest.Run(t, h, api.Do.EndQuiet, apitest.AsOperator(), api.EndQuiet{Drop: true})
 	if found := apitest.Run(t, h, api.Do.GetQuiet, apitest.AsOperator()); found.Since != nil || found.Mails != 0 {
-		t.Errorf("the real region: %+v", found)
+		t.Errorf("after ending quiet mode: %+v", found)
 	}
 }
 

@@ -19,7 +19,7 @@ func grantablePermissions(t *testing.T) []string {
 			return strings.Split(field.Rules["enum"], "|")
 		}
 	}
-	t.Fatal("a key has no rights")
+	t.Fatal("api.NewKey has no rights field")
 	return nil
 }
 
@@ -31,7 +31,7 @@ func TestPermissions_matchOperations(t *testing.T) {
 	for _, o := range protectedOperations() {
 		subject, action, _ := strings.Cut(o.Scope, ":")
 		if !slices.Contains([]string{"read", "set-up", "write"}, action) || !slices.Contains(grantable, subject+":"+strings.Replace(action, "set-up", "write", 1)) {
-			t.Errorf("%s wants the right %q, which nobody can have", o.ID, o.Scope)
+			t.Errorf("%s requires the permission %q, which cannot be granted", o.ID, o.Scope)
 		}
 		for _, permission := range grantable {
 			used[permission] = used[permission] || o.Allows(api.Caller{Authority: api.Operator, Rights: []string{permission}})
@@ -39,7 +39,7 @@ func TestPermissions_matchOperations(t *testing.T) {
 	}
 	for _, permission := range grantable {
 		if !used[permission] {
-			t.Errorf("the right %s opens nothing", permission)
+			t.Errorf("the permission %s allows no operation", permission)
 		}
 	}
 }
@@ -58,7 +58,7 @@ func TestPermissions_limitGuestsToSetup(t *testing.T) {
 	for _, o := range protectedOperations() {
 		want := o.MinAuthority != api.Operator && (slices.Contains(guestWriteOperations, o.ID) || slices.Contains(reads, o.Scope))
 		if got := o.Allows(guest); got != want {
-			t.Errorf("a guest may run %s: %t", o.ID, got)
+			t.Errorf("%s: allowed for a guest = %t", o.ID, got)
 		}
 	}
 }
@@ -93,7 +93,7 @@ func TestPermissions_backupsAndNodesAreNarrowerThanRegion(t *testing.T) {
 		"backups:read": readsBackups, "backups:write": "createBackup " + readsBackups, "nodes:read": "listMembers", "nodes:write": writesNodes,
 	} {
 		if got := strings.Join(allowedBy(permission), " "); got != want {
-			t.Errorf("%s opens %s, want %s", permission, got, want)
+			t.Errorf("%s allows %s, want %s", permission, got, want)
 		}
 	}
 	for permission, want := range map[string]string{
@@ -101,12 +101,12 @@ func TestPermissions_backupsAndNodesAreNarrowerThanRegion(t *testing.T) {
 	} {
 		for id := range strings.FieldsSeq(want) {
 			if !slices.Contains(allowedBy(permission), id) {
-				t.Errorf("%s no longer opens %s", permission, id)
+				t.Errorf("%s no longer allows %s", permission, id)
 			}
 		}
 	}
 	if reader := allowedBy("region:read"); slices.Contains(reader, "createBackup") || slices.Contains(reader, "removeMember") {
-		t.Errorf("region:read opens %v", reader)
+		t.Errorf("region:read allows %v", reader)
 	}
 	if restorer := (api.Caller{Authority: api.Operator, Rights: []string{"region:write"}}); !restorer.CanChangeOwners() {
 		t.Error("region:write cannot restore owners")

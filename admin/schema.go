@@ -37,7 +37,7 @@ func (s *Service) putSchema(ctx context.Context, call api.Call, in api.Extension
 		return api.PutSchema{}, toAPISchemaError(directory.KindInvalid, err)
 	}
 	if parsed.ID != call.ID {
-		return api.PutSchema{}, directory.Errorf(directory.KindInvalid, "id", "id must be %q, as in the address", call.ID)
+		return api.PutSchema{}, directory.Errorf(directory.KindInvalid, "id", "id must be %q, as in the URL", call.ID)
 	}
 	put := &directory.Schema{URN: call.ID, Resource: in.Resource, Document: string(schema.CanonicalSchema(parsed))}
 	if err := put.Validate(); err != nil {
@@ -94,13 +94,13 @@ func toAPISchemaError(kind directory.Kind, err error) error {
 	if e, ok := errors.AsType[*schema.Error](err); ok {
 		return directory.Errorf(kind, e.Path, "%s", e.Detail)
 	}
-	return &directory.Error{Kind: kind, Detail: "the schema cannot be read", Err: err}
+	return &directory.Error{Kind: kind, Detail: "the schema cannot be parsed", Err: err}
 }
 
 func (s *Service) getSchema(_ context.Context, call api.Call, o *state.Organization, _ api.None) (api.ExtensionSchema, error) {
 	found, ok := o.Schema(call.ID)
 	if !ok {
-		return api.ExtensionSchema{}, directory.Errorf(directory.KindNotFound, "", "there is no schema %q", call.ID)
+		return api.ExtensionSchema{}, directory.Errorf(directory.KindNotFound, "", "schema %q not found", call.ID)
 	}
 	return toAPISchema(found), nil
 }

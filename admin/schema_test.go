@@ -84,7 +84,7 @@ func TestPutSchema_preservesConcurrentChanges(t *testing.T) {
 		}
 		return badgeSchema(attributes)
 	}
-	for name, exists := range map[string]bool{"there before": true, "new to both": false} {
+	for name, exists := range map[string]bool{"existing schema": true, "new schema": false} {
 		t.Run(name, func(t *testing.T) {
 			h := newHarness(t)
 			org := h.CreateOrganization(t, "acme")
@@ -97,7 +97,7 @@ func TestPutSchema_preservesConcurrentChanges(t *testing.T) {
 			})
 			apitest.WantRejected(t, h, api.Do.PutSchema, apitest.AsOperator(org, badge), directory.KindConflict, "color", with("size"))
 			if put := apitest.Run(t, h, api.Do.PutSchema, apitest.AsOperator(org, badge), with("color", "size")); put.IsNew() {
-				t.Error("it is new")
+				t.Error("the schema is reported as new")
 			}
 		})
 	}

@@ -55,7 +55,7 @@ func (s *Service) createSCIMClient(ctx context.Context, call api.Call, in api.Ne
 func (s *Service) getSCIMClient(_ context.Context, call api.Call, o *state.Organization, _ api.None) (api.ScimClient, error) {
 	client, ok := o.SCIMClient(directory.SCIMClientID(call.ID))
 	if !ok {
-		return api.ScimClient{}, directory.Errorf(directory.KindNotFound, "", "there is no OAuth client %q", call.ID)
+		return api.ScimClient{}, directory.Errorf(directory.KindNotFound, "", "OAuth client %q not found", call.ID)
 	}
 	return s.toAPISCIMClient(o, client), nil
 }

@@ -79,11 +79,11 @@ type Service struct {
 func New(deps Deps) (*Service, error) {
 	switch {
 	case deps.Proposer == nil, deps.Viewer == nil, deps.Operator == nil, deps.Keyring == nil, deps.Egress == nil, deps.NewID == nil, deps.Now == nil, deps.Try == nil, deps.RejectsSecrets == nil, deps.LocksOut == nil:
-		return nil, errors.New("console: a dependency is missing")
+		return nil, errors.New("admin: a required dependency is missing")
 	case deps.Identity.Region == "" || deps.Identity.Cluster == "":
-		return nil, errors.New("console: the identity names no region and cluster")
+		return nil, errors.New("admin: the identity must have a region and a cluster")
 	case deps.Region.ID != deps.Identity.Region:
-		return nil, errors.New("console: region and identity differ")
+		return nil, errors.New("admin: the region does not match the identity's region")
 	}
 	if deps.DNS == nil {
 		var err error

@@ -44,7 +44,7 @@ func TestNew_rejectsInvalidDeps(t *testing.T) {
 			d := valid
 			mutate(&d)
 			if _, err := admin.New(d); err == nil {
-				t.Fatal("it was accepted")
+				t.Fatal("New accepted invalid dependencies")
 			}
 		})
 	}

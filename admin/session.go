@@ -115,7 +115,7 @@ func (s *Service) endSession(ctx context.Context, call api.Call, _ api.None) (ap
 	}
 	id := directory.SessionID(call.ID)
 	if session, ok := view.SessionByID(id); !ok || session.Organization != directory.OrganizationID(call.Organization) {
-		return api.None{}, directory.Errorf(directory.KindNotFound, "", "there is no session %q", id)
+		return api.None{}, directory.Errorf(directory.KindNotFound, "", "session %q not found", id)
 	}
 	_, err = s.Propose(ctx, call, &command.EndSessions{ID: id, Cause: causeRevoked})
 	return api.None{}, err

@@ -68,11 +68,11 @@ func TestSessions(t *testing.T) {
 			seen[session.ID] = true
 		}
 		if len(all) != len(ids) || len(seen) != len(ids) || all[0].UserName != "ann@acme.example" || all[0].Agent != "Firefox on Linux" {
-			t.Fatalf("pages of %d give %d sessions, %d different: %+v", size, len(all), len(seen), all[0])
+			t.Fatalf("page size %d returned %d sessions, %d distinct: %+v", size, len(all), len(seen), all[0])
 		}
 	}
 	if got := h.listAllSessions(t, org, users[1], 0); len(got) != 3 || got[0].User != users[1] {
-		t.Fatalf("of one user: %+v", got)
+		t.Fatalf("sessions of one user: %+v", got)
 	}
 
 	apitest.WantRejected(t, h, api.Do.EndSession, apitest.AsOperator(org, foreign), directory.KindNotFound, "")
@@ -87,7 +87,7 @@ func TestSessions(t *testing.T) {
 	}
 	apitest.Run(t, h, api.Do.EndAllSessions, apitest.AsOperator(org))
 	if got := h.listAllSessions(t, org, "", 0); len(got) != 0 || len(h.listAllSessions(t, other, "", 0)) != 1 {
-		t.Fatalf("%d sessions are left, or another organization's ended", len(got))
+		t.Fatalf("%d sessions are left, or another organization's session was ended", len(got))
 	}
 	h.Ledger.Advance(2 * time.Hour)
 	if got := h.listAllSessions(t, other, "", 0); len(got) != 0 {
@@ -120,7 +120,7 @@ func TestLinks(t *testing.T) {
 	}
 	annLinks := apitest.Run(t, h, api.Do.ListUserLinks, apitest.AsOperator(org, users[0])).Links
 	if len(annLinks) != 1 || annLinks[0].UserName != "ann@acme.example" || annLinks[0].Issuer != connection.Issuer {
-		t.Fatalf("hers %+v", annLinks)
+		t.Fatalf("Ann's links are %+v", annLinks)
 	}
 	apitest.WantRejected(t, h, api.Do.DeleteLink, apitest.AsOperator(org, users[1], annLinks[0].ID), directory.KindNotFound, "")
 	apitest.WantRejected(t, h, api.Do.DeleteLink, apitest.AsOperator(other, users[0], annLinks[0].ID), directory.KindNotFound, "")
@@ -158,7 +158,7 @@ func TestAudit(t *testing.T) {
 		t.Fatalf("rows %+v", rows)
 	}
 	if len(rows) != len(slices.Collect(h.StoredOrganization(org).Audit())) || !slices.IsSortedFunc(rows, func(a, b api.AuditRow) int { return b.At.Compare(a.At) }) {
-		t.Fatal("not all, or not newest first")
+		t.Fatal("the rows are incomplete or not sorted newest first")
 	}
 	for _, row := range rows {
 		if strings.Contains(row.Detail, "hush") {
@@ -176,7 +176,7 @@ func TestUpdateOrganization_signsOutRemovedAddresses(t *testing.T) {
 		BreakGlass: []string{"A@acme.example", "b@it.acme.example"}, SignIn: api.SignInPolicy{SessionLifetime: 3600, RequireSSO: true},
 	}})
 	if created.SignIn.SessionLifetime != 3600 || !created.SignIn.RequireSSO || created.BreakGlass[0] != "a@acme.example" {
-		t.Fatalf("made %+v", created)
+		t.Fatalf("created %+v", created)
 	}
 	org := created.ID
 	root, a, b := h.signInLocal(t, org, "root@acme.example"), h.signInLocal(t, org, "a@acme.example"), h.signInLocal(t, org, "b@it.acme.example")
@@ -194,7 +194,7 @@ func TestUpdateOrganization_signsOutRemovedAddresses(t *testing.T) {
 			left = append(left, session.ID)
 		}
 		if slices.Sort(left); !slices.Equal(left, slices.Sorted(slices.Values(step.left))) {
-			t.Fatalf("after %s there are %v", step.change, left)
+			t.Fatalf("after %s, the remaining sessions are %v", step.change, left)
 		}
 	}
 	if err := h.Ledger.FSM.View().Check(); err != nil {

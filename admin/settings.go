@@ -100,7 +100,7 @@ func checkRemovedPlansUnused(view *state.View, next *directory.Settings) error {
 	for o := range view.Organizations() {
 		if org := o.Record(); removed[org.Plan] {
 			return directory.Errorf(directory.KindConflict, "plans",
-				"plan %q is the plan of organization %s (%s); change that first", org.Plan, org.Slug, org.ID)
+				"plan %q is in use by organization %s (%s); change that organization's plan first", org.Plan, org.Slug, org.ID)
 		}
 	}
 	return nil
@@ -112,7 +112,7 @@ func validateSettings(in *directory.Settings) error {
 			return err
 		}
 		if plan.Name != strings.TrimSpace(plan.Name) {
-			return directory.Errorf(directory.KindInvalid, "plans", "the name of a plan must not begin or end with a space")
+			return directory.Errorf(directory.KindInvalid, "plans", "a plan name must not begin or end with a space")
 		}
 	}
 	return in.Validate()

@@ -29,7 +29,7 @@ func parseSettingsPatch(text string) (patch api.Patch[api.Settings]) {
 func TestSettings(t *testing.T) {
 	h := newHarness(t)
 	if first := apitest.Run(t, h, api.Do.GetSettings, apitest.AsOperator()); first.Version != 0 || first.NewSCIM != "off" {
-		t.Fatalf("at first %+v", first)
+		t.Fatalf("initial settings: %+v", first)
 	}
 	put := apitest.Run(t, h, api.Do.PutSettings, apitest.AsOperator(), apitest.SettingsPatch(api.Settings{
 		Plans: []api.Plan{basic, business}, DefaultPlan: "basic", NewSCIM: "active", RequestRate: -1,
@@ -49,15 +49,15 @@ func TestSettings(t *testing.T) {
 		kind  directory.Kind
 		field string
 	}{
-		"overtaken":    {api.Settings{Version: put.Version + 1, Plans: got.Plans}, directory.KindStale, ""},
-		"plan in use":  {api.Settings{Plans: []api.Plan{basic}}, directory.KindConflict, "plans"},
-		"plan twice":   {api.Settings{Plans: []api.Plan{business, business}}, directory.KindInvalid, "plans"},
-		"plan unnamed": {api.Settings{Plans: []api.Plan{{}}}, directory.KindInvalid, "plans"},
-		"plan spaced":  {api.Settings{Plans: []api.Plan{{Name: " a"}}}, directory.KindInvalid, "plans"},
-		"plan control": {api.Settings{Plans: []api.Plan{{Name: "a\nb"}}}, directory.KindInvalid, "plans"},
-		"no default":   {api.Settings{Plans: []api.Plan{business}, DefaultPlan: "gold"}, directory.KindInvalid, "default_plan"},
-		"no plans":     {api.Settings{DefaultPlan: "basic"}, directory.KindInvalid, "default_plan"},
-		"rate":         {api.Settings{RequestRate: 1_000_001}, directory.KindInvalid, "request_rate"},
+		"stale version": {api.Settings{Version: put.Version + 1, Plans: got.Plans}, directory.KindStale, ""},
+		"plan in use":   {api.Settings{Plans: []api.Plan{basic}}, directory.KindConflict, "plans"},
+		"plan twice":    {api.Settings{Plans: []api.Plan{business, business}}, directory.KindInvalid, "plans"},
+		"plan unnamed":  {api.Settings{Plans: []api.Plan{{}}}, directory.KindInvalid, "plans"},
+		"plan spaced":   {api.Settings{Plans: []api.Plan{{Name: " a"}}}, directory.KindInvalid, "plans"},
+		"plan control":  {api.Settings{Plans: []api.Plan{{Name: "a\nb"}}}, directory.KindInvalid, "plans"},
+		"no default":    {api.Settings{Plans: []api.Plan{business}, DefaultPlan: "gold"}, directory.KindInvalid, "default_plan"},
+		"no plans":      {api.Settings{DefaultPlan: "basic"}, directory.KindInvalid, "default_plan"},
+		"rate":          {api.Settings{RequestRate: 1_000_001}, directory.KindInvalid, "request_rate"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			apitest.WantRejected(t, h, api.Do.PutSettings, apitest.AsOperator(), test.kind, test.field, apitest.SettingsPatch(test.in))
@@ -122,20 +122,20 @@ func TestCreateOrganization_setsInitialSCIMState(t *testing.T) {
 		kind     directory.Kind
 		field    string
 	}{
-		"nobody says":            {want: "off"},
-		"the maker says":         {in: fields{SCIM: "active"}, want: "active"},
-		"the settings say":       {settings: api.Settings{NewSCIM: "active"}, want: "active"},
-		"the maker says off":     {settings: api.Settings{NewSCIM: "active"}, in: fields{SCIM: "off"}, want: "off"},
-		"in the plan":            {settings: api.Settings{Plans: plans, NewSCIM: "requested"}, in: fields{Plan: "business"}, want: "requested"},
-		"not in the plan":        {settings: api.Settings{Plans: plans, NewSCIM: "active"}, in: fields{Plan: "basic"}, want: "off"},
-		"asked, not in the plan": {settings: api.Settings{Plans: plans}, in: fields{Plan: "basic", SCIM: "requested"}, kind: directory.KindForbidden, field: "scim"},
-		"asked without a plan":   {settings: api.Settings{Plans: plans}, in: fields{SCIM: "active"}, kind: directory.KindForbidden, field: "scim"},
-		"default plan":           {settings: api.Settings{Plans: plans, DefaultPlan: "business"}, in: fields{SCIM: "active"}, want: "active"},
-		"unknown plan":           {settings: api.Settings{Plans: plans}, in: fields{Plan: "gold"}, kind: directory.KindInvalid, field: "plan"},
-		"plan of none":           {in: fields{Plan: "basic"}, kind: directory.KindInvalid, field: "plan"},
-		"unknown state":          {in: fields{SCIM: "on"}, kind: directory.KindInvalid, field: "scim"},
-		"odd principal":          {in: fields{Principal: "a\x00b"}, kind: directory.KindInvalid, field: "scim_principal"},
-		"unknown policy":         {in: fields{DeletePolicy: "keep"}, kind: directory.KindInvalid, field: "delete_policy"},
+		"unspecified":                    {want: "off"},
+		"set in the request":             {in: fields{SCIM: "active"}, want: "active"},
+		"set in the settings":            {settings: api.Settings{NewSCIM: "active"}, want: "active"},
+		"request overrides the settings": {settings: api.Settings{NewSCIM: "active"}, in: fields{SCIM: "off"}, want: "off"},
+		"in the plan":                    {settings: api.Settings{Plans: plans, NewSCIM: "requested"}, in: fields{Plan: "business"}, want: "requested"},
+		"not in the plan":                {settings: api.Settings{Plans: plans, NewSCIM: "active"}, in: fields{Plan: "basic"}, want: "off"},
+		"requested, not in the plan":     {settings: api.Settings{Plans: plans}, in: fields{Plan: "basic", SCIM: "requested"}, kind: directory.KindForbidden, field: "scim"},
+		"requested without a plan":       {settings: api.Settings{Plans: plans}, in: fields{SCIM: "active"}, kind: directory.KindForbidden, field: "scim"},
+		"default plan":                   {settings: api.Settings{Plans: plans, DefaultPlan: "business"}, in: fields{SCIM: "active"}, want: "active"},
+		"unknown plan":                   {settings: api.Settings{Plans: plans}, in: fields{Plan: "gold"}, kind: directory.KindInvalid, field: "plan"},
+		"no plans defined":               {in: fields{Plan: "basic"}, kind: directory.KindInvalid, field: "plan"},
+		"unknown state":                  {in: fields{SCIM: "on"}, kind: directory.KindInvalid, field: "scim"},
+		"invalid principal":              {in: fields{Principal: "a\x00b"}, kind: directory.KindInvalid, field: "scim_principal"},
+		"unknown policy":                 {in: fields{DeletePolicy: "keep"}, kind: directory.KindInvalid, field: "delete_policy"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			h := newHarness(t)

@@ -22,7 +22,7 @@ const (
 // provider. The URL is returned only once. It returns the same errors as createKey.
 func (s *Service) createSetupLink(ctx context.Context, call api.Call, in api.NewSetupLink) (api.CreatedSetupLink, error) {
 	if len(in.Steps) == 0 {
-		return api.CreatedSetupLink{}, directory.Errorf(directory.KindInvalid, "steps", "say what whoever has the link sets up")
+		return api.CreatedSetupLink{}, directory.Errorf(directory.KindInvalid, "steps", "select at least one step for the setup link")
 	}
 	if in.ReturnURL != "" {
 		if err := directory.ValidateReturnURL(in.ReturnURL); err != nil {

@@ -47,16 +47,16 @@ func TestSignIns(t *testing.T) {
 		query api.SignInQuery
 		want  []string
 	}{
-		"all":                  {api.SignInQuery{}, []string{late, bob, inactive, unknown, ann}},
-		"signed in":            {api.SignInQuery{Outcome: "signed_in"}, []string{bob, ann}},
-		"refused":              {api.SignInQuery{Outcome: "refused"}, []string{late, inactive, unknown}},
-		"by id":                {api.SignInQuery{User: users[1]}, []string{bob, inactive}},
-		"by name":              {api.SignInQuery{User: "BOB@acme.example"}, []string{bob, inactive}},
-		"by both":              {api.SignInQuery{User: users[1], Outcome: "refused"}, []string{inactive}},
-		"by reference":         {api.SignInQuery{Reference: " 4f2a9c01"}, []string{unknown}},
-		"by another reference": {api.SignInQuery{Reference: "4F2A"}, nil},
-		"of another":           {api.SignInQuery{User: others[0]}, nil},
-		"by nobody's name":     {api.SignInQuery{User: "nobody"}, nil},
+		"all":                          {api.SignInQuery{}, []string{late, bob, inactive, unknown, ann}},
+		"signed in":                    {api.SignInQuery{Outcome: "signed_in"}, []string{bob, ann}},
+		"refused":                      {api.SignInQuery{Outcome: "refused"}, []string{late, inactive, unknown}},
+		"by id":                        {api.SignInQuery{User: users[1]}, []string{bob, inactive}},
+		"by name":                      {api.SignInQuery{User: "BOB@acme.example"}, []string{bob, inactive}},
+		"by both":                      {api.SignInQuery{User: users[1], Outcome: "refused"}, []string{inactive}},
+		"by reference":                 {api.SignInQuery{Reference: " 4f2a9c01"}, []string{unknown}},
+		"by another reference":         {api.SignInQuery{Reference: "4F2A"}, nil},
+		"user of another organization": {api.SignInQuery{User: others[0]}, nil},
+		"unknown user":                 {api.SignInQuery{User: "nobody"}, nil},
 	} {
 		if got := h.listAllSignIns(t, org, c.query); !slices.Equal(got, c.want) {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
@@ -67,7 +67,7 @@ func TestSignIns(t *testing.T) {
 	}
 	apitest.Run(t, h, api.Do.DeleteUser, apitest.AsOperator(org, users[1]))
 	if got := h.listAllSignIns(t, org, api.SignInQuery{User: users[1]}); !slices.Equal(got, []string{"signed_in bob@acme.example ", "refused bob@acme.example inactive0000FFFF"}) {
-		t.Errorf("of a deleted user %q", got)
+		t.Errorf("sign-ins of a deleted user: %q", got)
 	}
 	for _, token := range []string{"AAAA", "%", "MS4xLjE"} {
 		apitest.WantRejected(t, h, api.Do.ListSignIns, apitest.AsOperator(org), directory.KindInvalid, "page_token", api.SignInQuery{Paging: api.Paging{PageToken: token}})

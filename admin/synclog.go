@@ -136,5 +136,5 @@ func (s *Service) getSyncRow(_ context.Context, call api.Call, o *state.Organiza
 		}
 	}
 	return api.SyncRow{}, directory.Errorf(directory.KindNotFound, "",
-		"the sync log has no row %q; old rows go after 30 days, or sooner where there are too many of a day", call.ID)
+		"sync log row %q not found; rows are deleted after 30 days, or sooner if there are too many in one day", call.ID)
 }

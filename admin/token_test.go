@@ -32,7 +32,7 @@ func TestToken(t *testing.T) {
 	apitest.Run(t, h, api.Do.RevokeScimToken, apitest.AsOperator(org, token.ID))
 	apitest.WantRejected(t, h, api.Do.RevokeScimToken, apitest.AsOperator(org, token.ID), directory.KindNotFound, "")
 	if _, ok := h.Ledger.FSM.View().TokenByHash(seal.HashToken(text)); ok {
-		t.Fatal("a revoked token is still there")
+		t.Fatal("the revoked token still exists")
 	}
 }
 
@@ -46,11 +46,11 @@ func TestToken_rejectsInvalidInput(t *testing.T) {
 		kind  directory.Kind
 		field string
 	}{
-		"no name":       {org, api.NewScimToken{Name: " "}, directory.KindInvalid, "name"},
-		"long name":     {org, api.NewScimToken{Name: strings.Repeat("x", 201)}, directory.KindInvalid, "name"},
-		"control":       {org, api.NewScimToken{Name: "a\nb"}, directory.KindInvalid, "name"},
-		"past":          {org, api.NewScimToken{Name: "x", Expires: &past}, directory.KindInvalid, "expires_at"},
-		"unknown owner": {"nobody", api.NewScimToken{Name: "x"}, directory.KindNotFound, ""},
+		"no name":              {org, api.NewScimToken{Name: " "}, directory.KindInvalid, "name"},
+		"long name":            {org, api.NewScimToken{Name: strings.Repeat("x", 201)}, directory.KindInvalid, "name"},
+		"control":              {org, api.NewScimToken{Name: "a\nb"}, directory.KindInvalid, "name"},
+		"past":                 {org, api.NewScimToken{Name: "x", Expires: &past}, directory.KindInvalid, "expires_at"},
+		"unknown organization": {"nobody", api.NewScimToken{Name: "x"}, directory.KindNotFound, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			apitest.WantRejected(t, h, api.Do.CreateScimToken, apitest.AsOperator(test.org), test.kind, test.field, test.in)

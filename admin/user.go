@@ -108,7 +108,7 @@ func parseUserQuery(view *state.View, o *state.Organization, in *api.UserQuery) 
 		search: directory.Fold(strings.TrimSpace(in.Search)), Filter: access.Filter{Role: directory.RoleID(in.Role)}, reference: in.ReferenceID,
 	}
 	if q.Role != "" && !view.HasRole(q.Role) {
-		return q, directory.Errorf(directory.KindInvalid, "role", "there is no role %q", q.Role)
+		return q, directory.Errorf(directory.KindInvalid, "role", "role %q not found", q.Role)
 	}
 	if address, err := text.ParseEmail(in.Named); err == nil && address != "" && !hasAnyUser(usersNamed(o, q.named, "")) {
 		q.named = directory.Fold(address) // domains such as bücher.example are stored in their ASCII form
@@ -239,7 +239,7 @@ func (s *Service) deleteUser(ctx context.Context, call api.Call, in api.UserDele
 			return directory.Errorf(directory.KindConflict, "", "the root user cannot be deleted")
 		case isManagedByIdP(o, u.Source):
 			return directory.Errorf(directory.KindConflict, "",
-				"the organization's identity provider provisions this user: delete it there, or convert it to an invited user first")
+				"this user is managed by the organization's identity provider; delete the user there, or convert it to an invited user first")
 		}
 		if err := s.access.CheckNotLastOwner(o, call, id); err != nil {
 			return err
@@ -263,12 +263,12 @@ func (s *Service) deleteGroup(ctx context.Context, call api.Call, o *state.Organ
 		return api.None{}, ledger.NotFound("group", call.ID)
 	case isManagedByIdP(o, group.Source):
 		return api.None{}, directory.Errorf(directory.KindConflict, "",
-			"%s makes this group: delete it at the identity provider, or let the rules lead it nowhere", o.Record().PrincipalName())
+			"this group is managed by %s; delete it at the identity provider, or remove it from the group mappings", o.Record().PrincipalName())
 	}
 	_, err := s.ProposeWithSyncNote(ctx, call, directory.SyncDelete, &command.DeleteGroup{ID: group.ID})
 	return api.None{}, err
 }
 
 func userNotFound(id directory.ResourceID) error {
-	return directory.Errorf(directory.KindNotFound, "", "there is no user %q", id)
+	return directory.Errorf(directory.KindNotFound, "", "user %q not found", id)
 }

@@ -37,7 +37,7 @@ func TestInviteUser(t *testing.T) {
 	stored, _ := h.StoredOrganization(org).User(directory.ResourceID(created.ID))
 	person, err := schema.Decode(schema.User(), []byte(stored.Attributes.Text()))
 	if err != nil || schema.String(person, "userName") != "Ann@Acme.example" || string(schema.Encode(schema.User(), person)) != stored.Attributes.Text() {
-		t.Fatalf("no canonical document: %s, %v", stored.Attributes.Text(), err)
+		t.Fatalf("the stored document is not canonical: %s, %v", stored.Attributes.Text(), err)
 	}
 	rows := apitest.Run(t, h, api.Do.ListSyncLog, apitest.AsOperator(org), api.SyncQuery{User: "ANN@acme.example"}).Rows
 	if len(rows) != 1 || rows[0].Method != "POST" || rows[0].Principal != apitest.Actor {
@@ -84,7 +84,7 @@ func TestInviteUser_assignsRolesAndTeams(t *testing.T) {
 		t.Fatalf("invited %+v, then %+v", ann.Invitation, got.Invitation)
 	}
 	if access := apitest.Run(t, h, api.Do.GetUserAccess, apitest.AsOperator(org, ann.ID)); access.Role != "administrator" || len(access.Teams) != 1 || access.Teams[0].Role != "member" {
-		t.Errorf("what is named last counts: %+v", access)
+		t.Errorf("wrong access (the last entry for a team should win): %+v", access)
 	}
 	for name, test := range map[string]struct {
 		authority api.Authority
@@ -92,12 +92,12 @@ func TestInviteUser_assignsRolesAndTeams(t *testing.T) {
 		kind      directory.Kind
 		field     string
 	}{
-		"owner by an administrator":    {api.Administrator, api.NewUser{Role: "owner"}, directory.KindForbidden, "role"},
-		"confirmed by another":         {api.Administrator, api.NewUser{Confirm: true}, directory.KindForbidden, "confirm"},
-		"no such role":                 {api.Owner, api.NewUser{Role: "king"}, directory.KindInvalid, "role"},
-		"no such team":                 {api.Owner, api.NewUser{Teams: []api.InvitedTeam{{Team: "Support"}}}, directory.KindInvalid, "teams"},
-		"ended":                        {api.Owner, api.NewUser{Expires: &past}, directory.KindInvalid, "expires_at"},
-		"a role of the organization's": {api.Owner, api.NewUser{Teams: []api.InvitedTeam{{Team: "Payments", Role: "owner"}}}, directory.KindInvalid, "role"},
+		"owner by an administrator":     {api.Administrator, api.NewUser{Role: "owner"}, directory.KindForbidden, "role"},
+		"confirmed by an administrator": {api.Administrator, api.NewUser{Confirm: true}, directory.KindForbidden, "confirm"},
+		"no such role":                  {api.Owner, api.NewUser{Role: "king"}, directory.KindInvalid, "role"},
+		"no such team":                  {api.Owner, api.NewUser{Teams: []api.InvitedTeam{{Team: "Support"}}}, directory.KindInvalid, "teams"},
+		"expiry in the past":            {api.Owner, api.NewUser{Expires: &past}, directory.KindInvalid, "expires_at"},
+		"organization role in a team":   {api.Owner, api.NewUser{Teams: []api.InvitedTeam{{Team: "Payments", Role: "owner"}}}, directory.KindInvalid, "role"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			test.in.Email = "bob@acme.example"
@@ -133,7 +133,7 @@ func TestSendInvitation(t *testing.T) {
 	h.Ledger.Advance(2 * time.Minute)
 	end := h.Ledger.Now().Add(time.Hour)
 	if resent := apitest.Run(t, h, api.Do.SendInvitation, callWithAuthority(api.Administrator, org, ann.ID), api.InvitationAgain{Expires: &end}); resent.Invitation.Expires == nil {
-		t.Errorf("sent again: %+v", resent.Invitation)
+		t.Errorf("the resent invitation has no expiry: %+v", resent.Invitation)
 	}
 	apitest.WantRejected(t, h, api.Do.SendInvitation, apitest.AsOperator(org, ann.ID), directory.KindConflict, "")
 	apitest.WantRejected(t, h, api.Do.SendInvitation, callWithAuthority(api.Administrator, org, boss.ID), directory.KindForbidden, "")
@@ -176,7 +176,7 @@ func TestListUsers_filtersByTeamAndRole(t *testing.T) {
 	}
 	for _, listed := range apitest.Run(t, h, api.Do.ListTeams, apitest.AsOperator(org), api.TeamQuery{Names: true}).Teams {
 		if listed.ID != team.ID || listed.Name != "Payments" || listed.Members != 0 {
-			t.Errorf("a team to choose: %+v", listed)
+			t.Errorf("unexpected team in a names-only list: %+v", listed)
 		}
 	}
 	usersWhere := func(match func(i int) bool) (names []string) {
@@ -195,13 +195,13 @@ func TestListUsers_filtersByTeamAndRole(t *testing.T) {
 		"team by id":    {api.UserQuery{Team: team.ID, Source: "scim"}, usersWhere(func(i int) bool { return i%4 == 0 })},
 		"role":          {api.UserQuery{Role: "administrator"}, usersWhere(func(i int) bool { return i%5 == 0 })},
 		"owner":         {api.UserQuery{Role: "owner"}, usersWhere(func(i int) bool { return i == 2 })},
-		"added role":    {api.UserQuery{Role: "billing"}, usersWhere(func(i int) bool { return i%6 == 0 })},
-		"everybody":     {api.UserQuery{Role: "member"}, usersWhere(func(i int) bool { return i%5 != 0 && i != 2 })},
+		"custom role":   {api.UserQuery{Role: "billing"}, usersWhere(func(i int) bool { return i%6 == 0 })},
+		"default role":  {api.UserQuery{Role: "member"}, usersWhere(func(i int) bool { return i%5 != 0 && i != 2 })},
 		"team and role": {api.UserQuery{Team: "Payments", Role: "billing"}, usersWhere(func(i int) bool { return i%12 == 0 })},
 		"search":        {api.UserQuery{Search: " B"}, usersWhere(func(i int) bool { return i%2 == 1 })},
 		"search a name": {api.UserQuery{Search: "SER-1"}, usersWhere(func(i int) bool { return i >= 10 })},
 		"no hit":        {api.UserQuery{Search: "nobody"}, nil},
-		"all of it":     {api.UserQuery{Search: "user-", Team: "Payments", Role: "member"}, usersWhere(func(i int) bool { return i%4 == 0 && i%5 != 0 && i != 2 })},
+		"all filters":   {api.UserQuery{Search: "user-", Team: "Payments", Role: "member"}, usersWhere(func(i int) bool { return i%4 == 0 && i%5 != 0 && i != 2 })},
 		"with a prefix": {api.UserQuery{Prefix: "user-0", Search: "a0", Role: "billing"}, []string{"user-00", "user-06"}},
 	} {
 		for _, size := range []int{1, 3, 200} {
@@ -327,7 +327,7 @@ func TestConvertUsers(t *testing.T) {
 		kind  directory.Kind
 		field string
 	}{
-		"nobody":     {nil, "scim", directory.KindInvalid, "ids"},
+		"no users":   {nil, "scim", directory.KindInvalid, "ids"},
 		"root":       {[]string{ann, root}, "scim", directory.KindInvalid, "ids"},
 		"unknown":    {[]string{ann, "x"}, "scim", directory.KindInvalid, "ids"},
 		"to root":    {[]string{ann}, "root", directory.KindInvalid, "to"},
@@ -370,7 +370,7 @@ func TestRenameUsers(t *testing.T) {
 	}
 	for _, name := range []string{"ann@a.example", "bob@a.example", "root"} {
 		if _, ok := h.StoredOrganization(org).UserByName(name); !ok {
-			t.Errorf("nobody is called %s", name)
+			t.Errorf("no user is named %s", name)
 		}
 	}
 }

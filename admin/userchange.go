@@ -22,7 +22,7 @@ func (s *Service) updateUser(ctx context.Context, call api.Call, in api.Patch[ap
 			return userNotFound(id)
 		}
 		if isManagedByIdP(o, u.Source) {
-			return directory.Errorf(directory.KindConflict, "", "%s names this user: change it at the identity provider", o.Record().PrincipalName())
+			return directory.Errorf(directory.KindConflict, "", "this user is managed by %s; change the user at the identity provider", o.Record().PrincipalName())
 		}
 		patched, err := ledger.ApplyPatch(in, api.UserChange{DisplayName: u.DisplayName, Email: u.Email()})
 		if err != nil {
@@ -54,7 +54,7 @@ func (s *Service) buildUserChange(o *state.Organization, call api.Call, u *direc
 		}
 	}
 	if name == "" || len(name) > maxDisplayName {
-		return nil, directory.Errorf(directory.KindInvalid, "display_name", "%s must have 1 to %d characters", "display_name", maxDisplayName)
+		return nil, directory.Errorf(directory.KindInvalid, "display_name", "%s must be 1 to %d characters long", "display_name", maxDisplayName)
 	}
 	if err := directory.ValidateText("display_name", name); err != nil {
 		return nil, err

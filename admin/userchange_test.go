@@ -28,19 +28,19 @@ func TestUpdateUser_changesEmail(t *testing.T) {
 	ann := apitest.Run(t, h, api.Do.InviteUser, apitest.AsOperator(org), api.NewUser{Email: "ann@acme.example"})
 	got := apitest.Run(t, h, api.Do.UpdateUser, callWithAuthority(api.Administrator, org, ann.ID), parseUserPatch(t, `{"email":" Ann.Lee@Acme.example "}`))
 	if got.UserName != "Ann.Lee@Acme.example" || fmt.Sprint(got.Emails) != "[ann.lee@acme.example]" || got.DisplayName != got.UserName || got.Invitation == nil {
-		t.Errorf("moved: %+v", got)
+		t.Errorf("after changing the email address: %+v", got)
 	}
 	stored, _ := h.StoredOrganization(org).User(directory.ResourceID(ann.ID))
 	person, err := schema.Decode(schema.User(), []byte(stored.Attributes.Text()))
 	if err != nil || schema.String(person, "userName") != got.UserName || fmt.Sprint(schema.Emails(person)) != "[Ann.Lee@Acme.example]" {
-		t.Errorf("her document is %s, %v", stored.Attributes, err)
+		t.Errorf("unexpected SCIM document %s, error %v", stored.Attributes, err)
 	}
 	if renamed := apitest.Run(t, h, api.Do.UpdateUser, apitest.AsOperator(org, ann.ID), parseUserPatch(t, `{"email":"ann.lee@acme.example","display_name":"Ann"}`)); renamed.DisplayName != "Ann" || renamed.UserName != got.UserName {
-		t.Errorf("the same address, another name: %+v", renamed)
+		t.Errorf("after changing only the display name: %+v", renamed)
 	}
 	kim := h.createUser(org, directory.SourceJIT, "kim", "kim@acme.example")
 	if updated := apitest.Run(t, h, api.Do.UpdateUser, apitest.AsOperator(org, kim), parseUserPatch(t, `{"email":"kim.lee@acme.example"}`)); updated.UserName != "kim" || updated.Emails[0] != "kim.lee@acme.example" {
-		t.Errorf("a user name that is no address stays: %+v", updated)
+		t.Errorf("a userName that is not an email address should be unchanged: %+v", updated)
 	}
 }
 
@@ -61,7 +61,7 @@ func TestUpdateUser_rejectsInvalidEmailChanges(t *testing.T) {
 		"an owner by an administrator": {api.Administrator, boss, "eve@acme.example", directory.KindForbidden, ""},
 		"an administrator by another":  {api.Administrator, other, "eve@acme.example", directory.KindForbidden, "email"},
 		"the last owner":               {api.Owner, boss, "bos@acme.example", directory.KindConflict, ""},
-		"the address of another":       {api.Owner, ann, "SAM@acme.example", directory.KindConflict, "email"},
+		"another user's address":       {api.Owner, ann, "SAM@acme.example", directory.KindConflict, "email"},
 		"no address":                   {api.Owner, ann, "ann", directory.KindInvalid, "email"},
 		"empty":                        {api.Owner, ann, "", directory.KindInvalid, "email"},
 		"too long":                     {api.Owner, ann, strings.Repeat("a", 250) + "@b.example", directory.KindInvalid, "email"},
@@ -99,6 +99,6 @@ func TestUpdateUser_oneConcurrentEmailChangeWins(t *testing.T) {
 		}
 	}
 	if got != 1 {
-		t.Errorf("%d people have the address", got)
+		t.Errorf("%d users got the address, want 1", got)
 	}
 }

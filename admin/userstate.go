@@ -11,7 +11,7 @@ import (
 func (s *Service) checkCanSetActive(o *state.Organization, call api.Call, u *directory.User, emailChanged bool) error {
 	switch {
 	case !call.Authority.AtLeast(api.Owner):
-		return directory.Errorf(directory.KindForbidden, "active", "only an owner may activate or deactivate a person")
+		return directory.Errorf(directory.KindForbidden, "active", "only an owner can activate or deactivate a user")
 	case u.Source == directory.SourceRoot:
 		return directory.Errorf(directory.KindConflict, "active", "the root user cannot be activated or deactivated")
 	case emailChanged:
@@ -22,7 +22,7 @@ func (s *Service) checkCanSetActive(o *state.Organization, call api.Call, u *dir
 	// Activating a second user with the same address would bypass the identity provider's deactivation.
 	for other := range o.UsersByEmail(u.Email()) {
 		if !other.Active && isManagedByIdP(o, other.Source) {
-			return directory.Errorf(directory.KindConflict, "active", "the identity provider deactivated %s, who has this address: activate them there", other.UserName)
+			return directory.Errorf(directory.KindConflict, "active", "the identity provider deactivated %s, who has the same email address; reactivate the user there", other.UserName)
 		}
 	}
 	return nil

@@ -22,14 +22,14 @@ func TestUpdateUser_onlyOwnersActivate(t *testing.T) {
 	wantRejected(api.Administrator, `{"active":false}`, directory.KindForbidden)
 	apitest.Run(t, h, api.Do.UpdateUser, callWithAuthority(api.Owner, org, ann), parseUserPatch(t, `{"active":false}`))
 	if renamed := apitest.Run(t, h, api.Do.UpdateUser, callWithAuthority(api.Administrator, org, ann), parseUserPatch(t, `{"display_name":"Ann"}`)); renamed.Active {
-		t.Error("a change of the name has activated her")
+		t.Error("changing the name reactivated the user")
 	}
 	if stored, _ := h.StoredOrganization(org).User(directory.ResourceID(ann)); !strings.Contains(stored.Attributes.Text(), `"active":false`) {
-		t.Errorf("her document is %s", stored.Attributes.Text())
+		t.Errorf("the SCIM document does not mark the user as inactive: %s", stored.Attributes.Text())
 	}
 	wantRejected(api.Administrator, `{"active":true}`, directory.KindForbidden)
 	wantRejected(api.Owner, `{"active":true,"email":"lee@acme.example"}`, directory.KindInvalid)
 	if !apitest.Run(t, h, api.Do.UpdateUser, callWithAuthority(api.Owner, org, ann), parseUserPatch(t, `{"active":true}`)).Active {
-		t.Error("she is not active")
+		t.Error("the user was not reactivated")
 	}
 }

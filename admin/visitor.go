@@ -117,7 +117,7 @@ func (s *Service) findKeyByHash(ctx context.Context, hash directory.Hash) (*dire
 }
 
 func invalidKeyError() error {
-	return directory.Errorf(directory.KindUnauthenticated, "", "this is no key of the region, or it was revoked, or its time is over")
+	return directory.Errorf(directory.KindUnauthenticated, "", "the API key or link is invalid, revoked or expired, or belongs to another region")
 }
 
 // Link describes a console link or a setup link.

@@ -17,7 +17,7 @@ type Request struct {
 func RejectDuplicates(values url.Values) error {
 	for name, list := range values {
 		if len(list) > 1 {
-			return NewError(CodeInvalidRequest, "parameter %s is given more than once", name)
+			return NewError(CodeInvalidRequest, "parameter %s must not be repeated", name)
 		}
 	}
 	return nil
@@ -33,11 +33,11 @@ func (r *Request) ClientCredentials() (id, secret string, err error) {
 	id, secret, ok := parseBasicAuth(r.Authorization)
 	switch {
 	case !ok:
-		return "", "", NewError(CodeInvalidClient, "the Authorization header must be: Basic, and base64 of the client's id and secret")
+		return "", "", NewError(CodeInvalidClient, "the Authorization header must use the Basic scheme with the base64-encoded client ID and secret")
 	case r.Form.Has("client_secret"):
-		return "", "", NewError(CodeInvalidRequest, "send the client's secret once: by HTTP Basic, or as client_secret")
+		return "", "", NewError(CodeInvalidRequest, "send the client secret either in the Authorization header or as client_secret, not both")
 	case formID != "" && formID != id:
-		return "", "", NewError(CodeInvalidRequest, "client_id is not the client of the Authorization header")
+		return "", "", NewError(CodeInvalidRequest, "client_id does not match the client ID in the Authorization header")
 	}
 	return id, secret, nil
 }
@@ -45,7 +45,7 @@ func (r *Request) ClientCredentials() (id, secret string, err error) {
 // NewInvalidClientError returns the error for a failed client authentication. It deliberately does not reveal whether
 // the ID or the secret was wrong.
 func NewInvalidClientError() *Error {
-	return NewError(CodeInvalidClient, "the client's id or secret is not accepted")
+	return NewError(CodeInvalidClient, "invalid client ID or secret")
 }
 
 // parseBasicAuth parses an Authorization header (RFC 7617) whose parts are form-encoded (RFC 6749 §2.3.1). Encoding

@@ -54,7 +54,7 @@ func (w *skewedCluster) awaitOffset(t *testing.T, node int, want time.Duration) 
 // awaitWarning waits until a node has logged the clock skew warning.
 func (w *skewedCluster) awaitWarning(t *testing.T, node int) {
 	t.Helper()
-	clustertest.Eventually(t, "the log of "+w.Name(node)+" says so", w.hasWarned(node), nil)
+	clustertest.Eventually(t, "the log of "+w.Name(node)+" has the warning", w.hasWarned(node), nil)
 }
 
 func (w *skewedCluster) hasWarned(node int) func() bool {
@@ -90,7 +90,7 @@ func TestAttack60_follower(t *testing.T) {
 			for _, good := range []int{leader, otherFollower} {
 				w.awaitOffset(t, good, 0)
 				if w.hasWarned(good)() {
-					t.Errorf("%s, whose clock is right, says:\n%s", w.Name(good), w.logs[good].String())
+					t.Errorf("%s has a correct clock, but logged:\n%s", w.Name(good), w.logs[good].String())
 				}
 			}
 			w.skew[node].Store(0)
@@ -131,7 +131,7 @@ func TestAttack60_leader(t *testing.T) {
 		before := w.checkServing(t, 60)
 		w.replaceLeader(t, leader)
 		if after := w.checkServing(t, 70); after <= before {
-			t.Errorf("the ledger's time goes back from %d to %d", before, after)
+			t.Errorf("the ledger's time went backwards from %d to %d", before, after)
 		}
 	})
 }
@@ -140,7 +140,7 @@ func TestAttack60_leader(t *testing.T) {
 func (w *skewedCluster) replaceLeader(t *testing.T, leader int) {
 	t.Helper()
 	if w.Leader() != leader {
-		t.Fatal("another node leads already")
+		t.Fatal("the leader has already changed")
 	}
 	if err := w.Node(leader).TransferLeadership(t.Context()); err != nil {
 		t.Fatal(err)

@@ -11,14 +11,14 @@ func TestBacklog_isSnapshotDue(t *testing.T) {
 		replayTime, cost, recent time.Duration
 		due                      bool
 	}{
-		"nothing was written":                        {0, 0, 0, false},
-		"busy, and a snapshot costs a fifth":         {5 * time.Second, time.Second, time.Second, true},
-		"busy, and a snapshot costs a third":         {3 * time.Second, time.Second, time.Second, false},
-		"quiet, and the next start is much longer":   {300 * time.Millisecond, time.Second, time.Millisecond, true},
-		"quiet, and the next start is hardly longer": {200 * time.Millisecond, time.Second, time.Millisecond, false},
-		"a small ledger":                             {40 * time.Millisecond, time.Millisecond, 0, false},
-		"a small ledger, and more to apply":          {60 * time.Millisecond, time.Millisecond, 0, true},
-		"the disk hung":                              {time.Minute, time.Hour, time.Second, true},
+		"nothing was written":                            {0, 0, 0, false},
+		"busy, and a snapshot costs a fifth":             {5 * time.Second, time.Second, time.Second, true},
+		"busy, and a snapshot costs a third":             {3 * time.Second, time.Second, time.Second, false},
+		"idle, and the next start takes much longer":     {300 * time.Millisecond, time.Second, time.Millisecond, true},
+		"idle, and the next start takes slightly longer": {200 * time.Millisecond, time.Second, time.Millisecond, false},
+		"a small ledger":                                 {40 * time.Millisecond, time.Millisecond, 0, false},
+		"a small ledger, and more to apply":              {60 * time.Millisecond, time.Millisecond, 0, true},
+		"the disk hung":                                  {time.Minute, time.Hour, time.Second, true},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -29,11 +29,11 @@ func TestBacklog_isSnapshotDue(t *testing.T) {
 			b.lastApplyTime = time.Hour + test.replayTime - test.recent
 			for range idleIntervals - 1 {
 				if test.recent < interval/idleRatio && b.isSnapshotDue(interval, minCost) {
-					t.Error("at the first pause")
+					t.Error("a snapshot is due after the first idle interval")
 				}
 			}
 			if due := b.isSnapshotDue(interval, minCost); due != test.due {
-				t.Errorf("%v", due)
+				t.Errorf("isSnapshotDue() = %v", due)
 			}
 		})
 	}

@@ -28,8 +28,8 @@ const maxInFlight = 4
 // Errors for a command that this node could not commit. After errNotLeader or errUnknown, the node that received the
 // request retries it with the same request ID once there is a leader. errBusy and errLate are not retried.
 var (
-	errNotLeader = errors.New("this node does not lead") // the command was definitely not applied
-	errUnknown   = errors.New("leadership was lost with the command under way")
+	errNotLeader = errors.New("this node is not the leader") // the command was definitely not applied
+	errUnknown   = errors.New("leadership was lost while the command was in flight")
 	errBusy      = errors.New("the leader's queue is full")
 	errLate      = errors.New("the command waited in the leader's queue for too long")
 )

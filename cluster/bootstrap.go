@@ -13,7 +13,7 @@ import (
 // objectionKind marks a failed callHello as the objection of a node without data.
 const objectionKind = directory.KindConflict
 
-var errNotChecked = errors.New("it is still checking whether the region may bootstrap")
+var errNotChecked = errors.New("the node is still checking whether the region can be bootstrapped")
 
 // A BootstrapCheck lets a node without data object to bootstrapping a new cluster. One founder is enough to bootstrap, because raft
 // lets the others vote without a configuration. So every seed runs the check, and the objection of any seed stops all founders. The
@@ -90,6 +90,6 @@ func (c *BootstrapCheck) setBlocked(blocked error, logger *slog.Logger) {
 	c.blocked = blocked
 	c.mu.Unlock()
 	if before == nil && blocked != nil {
-		logger.Error("the region does not bootstrap", "reason", blocked)
+		logger.Error("bootstrap of the region is blocked", "reason", blocked)
 	}
 }

@@ -51,7 +51,7 @@ func (n *Node) verifyChecksum(ctx context.Context, leader agreement.Checkpoint) 
 		ctx, cancel := context.WithTimeout(ctx, n.config.Timing.ReadWait)
 		defer cancel()
 		if err := d.history.Await(ctx, leader.Index); err != nil {
-			return unavailableError(err, "this node is behind its region; try again")
+			return unavailableError(err, "this node is lagging behind the leader; try again")
 		}
 		sum, ok = d.history.At(leader.Index)
 	}

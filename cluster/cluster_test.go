@@ -51,7 +51,7 @@ func TestCluster_writesThroughEveryNodeAreReadOnEveryNode(t *testing.T) {
 	}
 	_, err := c.Node(1).Propose(t.Context(), clustertest.CreateOrganization(0))
 	if directory.KindOf(err) != directory.KindConflict {
-		t.Errorf("a second organization of the same name: %v, want a conflict", err)
+		t.Errorf("creating an organization with a duplicate name: %v, want a conflict", err)
 	}
 	c.WaitSameDigests()
 }

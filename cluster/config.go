@@ -103,13 +103,13 @@ const maxLag = 5_000
 func (c Config) withDefaults() (Config, error) {
 	switch {
 	case c.DataDir == "":
-		return c, errors.New("no data directory given")
+		return c, errors.New("data directory is required")
 	case c.Credentials == nil:
-		return c, errors.New("no peer credentials given")
+		return c, errors.New("peer credentials are required")
 	case c.Keyring == nil:
-		return c, errors.New("no key ring given")
+		return c, errors.New("key ring is required")
 	case c.BootstrapExpect < 0:
-		return c, fmt.Errorf("bootstrap expectation %d is negative", c.BootstrapExpect)
+		return c, fmt.Errorf("expected number of bootstrap nodes must not be negative, got %d", c.BootstrapExpect)
 	}
 	for _, address := range append([]string{c.Listen}, c.Seeds...) {
 		if _, _, err := net.SplitHostPort(address); err != nil {
@@ -170,11 +170,11 @@ func (t Timing) withDefaults() Timing {
 func (t Timing) validate() error {
 	switch {
 	case t.Election < t.Heartbeat:
-		return errors.New("timing: the election timeout is below the heartbeat timeout")
+		return errors.New("timing: the election timeout must not be shorter than the heartbeat timeout")
 	case t.Lease > t.Heartbeat:
-		return errors.New("timing: the lease is above the heartbeat timeout")
+		return errors.New("timing: the lease must not be longer than the heartbeat timeout")
 	case t.WriteWait >= requestLifetime:
-		return fmt.Errorf("timing: the write wait must stay below %s, the life of a request", requestLifetime)
+		return fmt.Errorf("timing: the write wait must be shorter than the request lifetime of %s", requestLifetime)
 	}
 	return nil
 }

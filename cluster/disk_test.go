@@ -87,7 +87,7 @@ func TestDisk_failedSyncLosesNothing(t *testing.T) {
 	for i := range 40 {
 		writers.Go(func() {
 			if _, err := c.Node(faulty).Propose(writing, clustertest.CreateOrganization(i)); err == nil && !hasOrganization(t, c.Node((faulty+1)%3), i) {
-				t.Errorf("write %d was acknowledged and is not there", i)
+				t.Errorf("write %d was acknowledged but is missing", i)
 			}
 		})
 	}
@@ -170,7 +170,7 @@ func TestDisk_nodeWithFreeSpaceBecomesLeader(t *testing.T) {
 		}
 		propose(t, c.Node(withSpace), clustertest.CreateOrganization(round))
 		if leader := c.Leader(); leader != withSpace {
-			t.Fatalf("round %d: node %d leads, and only node %d has room", round, leader, withSpace)
+			t.Fatalf("round %d: node %d is the leader, but only node %d has free space", round, leader, withSpace)
 		}
 	}
 }
@@ -185,7 +185,7 @@ func TestDisk_leaderStaysIfAllDisksAreFull(t *testing.T) {
 	for _, to := range []string{"", c.Name(followers[0])} {
 		err := c.Node(leader).HandOver(t.Context(), to)
 		if directory.KindOf(err) != directory.KindUnavailable || !strings.Contains(err.Error(), c.Name(followers[0])+" has a full or stalled disk") {
-			t.Errorf("hand over to %q: %v, want a refusal that names the disk", to, err)
+			t.Errorf("HandOver(%q) = %v, want an error that mentions the disk", to, err)
 		}
 	}
 	setFull(t, c.Node(followers[1]), disks(followers[1]), false)
@@ -207,7 +207,7 @@ func TestPropose_timesOutWithoutQuorum(t *testing.T) {
 		t.Errorf("write without a majority: %v, want unavailable", err)
 	}
 	if took := time.Since(start); took > 5*time.Second {
-		t.Errorf("the caller was told after %s", took)
+		t.Errorf("Propose returned after %s", took)
 	}
 }
 
@@ -230,7 +230,7 @@ func TestDisk_followersWriteInParallelWithLeader(t *testing.T) {
 		return slices.ContainsFunc(c.Followers(), func(follower int) bool { return c.Node(follower).Status().Last > before.Last })
 	}, nil)
 	if seq := c.Node(leader).Status().Seq; seq != before.Seq || len(done) > 0 {
-		t.Errorf("the leader is at %d before its disk has the entry, and was at %d", seq, before.Seq)
+		t.Errorf("the leader is at seq %d before its disk has the entry, want %d", seq, before.Seq)
 	}
 	release()
 	if err := <-done; err != nil {

@@ -183,7 +183,7 @@ func (n *Node) setSplit(s subject, index uint64) bool {
 	}
 	if s == subjectEntries {
 		if err := n.storage.Stable.SetUint64(disputedKey, index); err != nil {
-			n.logger.Warn("store the state of the dispute", "error", err)
+			n.logger.Warn("failed to store the dispute state", "error", err)
 		}
 	}
 	return true
@@ -198,7 +198,7 @@ func (n *Node) exclude(ctx context.Context, reason string) {
 	leader := n.leadership.current.Load()
 	n.stopAfterExclusion()
 	if err := exclusion.Write(n.config.DataDir); err != nil {
-		n.logger.Error("store the exclusion; do not restart this node with its data", "error", err)
+		n.logger.Error("failed to store the exclusion; do not restart this node with its current data", "error", err)
 	}
 	if leader.isKnown() && !leader.self {
 		// Notify the leader. Otherwise revocations would wait for this node until Timing.Cutoff has passed.

@@ -89,7 +89,7 @@ func (l *writeLoad) finish(t *testing.T, mayFail bool) {
 			}
 		}
 		if n := view.OrganizationCount(); n > len(l.acked)+len(l.failed) {
-			t.Errorf("node %d holds %d organizations, of %d that were ever asked for", i, n, len(l.acked)+len(l.failed))
+			t.Errorf("node %d has %d organizations, but only %d were requested", i, n, len(l.acked)+len(l.failed))
 		}
 	}
 	t.Logf("%d writes acknowledged, %d failed, longest gap %s", len(l.acked), len(l.failed), l.gap)
@@ -161,7 +161,7 @@ func TestFailover_gracefulHandoverFailsNoWrite(t *testing.T) {
 	l.finish(t, false)
 	for i := range 3 {
 		if n := metricValue(t, c.Node(i), "domicile_cluster_crash_takeovers_total"); n != 0 {
-			t.Errorf("node %d took an orderly handover for a crash %v times", i, n)
+			t.Errorf("node %d mistook a graceful handover for a crash %v times", i, n)
 		}
 	}
 }
@@ -201,10 +201,10 @@ func TestFailover_lostReplyIsAppliedOnce(t *testing.T) {
 	c.Network.Reset(leader, follower) // Drop the response.
 	c.Network.Heal()
 	if err := <-done; err != nil {
-		t.Errorf("the write was applied, but its caller was told %v", err)
+		t.Errorf("the write was applied, but Propose returned %v", err)
 	}
 	if retries := metricValue(t, c.Node(follower), "domicile_cluster_retries_total"); retries == 0 {
-		t.Error("nothing was tried again: the test lost no answer")
+		t.Error("the write was not retried, so the test did not drop a response")
 	}
 	c.WaitReady()
 	c.WaitSameDigests()

@@ -144,7 +144,7 @@ func (m *membership) clearJoining() {
 		return
 	}
 	if err := m.stable.SetUint64(joiningKey, 0); err != nil {
-		m.logger.Warn("note that this node is a member", "error", err)
+		m.logger.Warn("failed to record that this node has joined the cluster", "error", err)
 	}
 }
 
@@ -163,7 +163,7 @@ func (m *membership) bootstrapOrJoin(ctx context.Context) {
 		if err := m.tryBootstrapOrJoin(ctx); err != nil {
 			msg := "not a member yet"
 			if member {
-				msg = "this node has another address, which the others have to learn"
+				msg = "this node's address has changed and the other nodes have not learned it yet"
 			}
 			m.logger.Log(ctx, level, msg, "reason", err)
 			level = slog.LevelDebug // Log only the first failure at info level.
@@ -190,14 +190,14 @@ func (m *membership) tryBootstrapOrJoin(ctx context.Context) error {
 				return err
 			}
 		}
-		return errors.Join(errors.New("the members that answer have no leader"), callErr)
+		return errors.Join(errors.New("none of the reachable nodes knows a leader"), callErr)
 	}
 	objection = cmp.Or(check.run(ctx), objection)
 	if callErr != nil {
 		// The unreachable seed may hold the data, so following the objection's advice to restore could lose writes.
 		check.setBlocked(nil, m.logger)
 		if m.config.BootstrapExpect > 0 {
-			return fmt.Errorf("founding nothing while a seed is silent, because it may hold the region's data: %w", callErr)
+			return fmt.Errorf("cannot bootstrap while a seed is unreachable, because it may hold the region's data: %w", callErr)
 		}
 		return errors.Join(m.bootstrap(ctx, responses), callErr)
 	}
@@ -290,7 +290,7 @@ func (m *membership) bootstrap(ctx context.Context, responses map[string]helloRe
 			case !ok:
 				return fmt.Errorf("waiting for founder %s", host)
 			case hello.expect != m.config.BootstrapExpect || hello.founders != strings.Join(founders, ","):
-				return fmt.Errorf("founder %s expects %d founders (%s), this node %d (%s): configure them alike",
+				return fmt.Errorf("founder %s expects %d founders (%s), but this node expects %d (%s); use the same configuration on both",
 					host, hello.expect, hello.founders, m.config.BootstrapExpect, strings.Join(founders, ","))
 			}
 			self = hello.self
@@ -304,9 +304,9 @@ func (m *membership) bootstrap(ctx context.Context, responses map[string]helloRe
 	}
 	err := await(ctx, m.raft.BootstrapCluster(configuration))
 	if err != nil && !errors.Is(err, raft.ErrCantBootstrap) {
-		return fmt.Errorf("found the cluster: %w", err)
+		return fmt.Errorf("bootstrap the cluster: %w", err)
 	}
-	m.logger.Info("founded the cluster", "members", len(configuration.Servers))
+	m.logger.Info("bootstrapped the cluster", "members", len(configuration.Servers))
 	return nil
 }
 

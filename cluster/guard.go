@@ -84,9 +84,9 @@ func (g *monitor) watchDisk(ctx context.Context) {
 		}
 		err := g.node.members.handOver(ctx, "")
 		if err == nil {
-			g.node.logger.Info("handed the leadership over because of the disk", "reason", diskErr)
+			g.node.logger.Info("transferred leadership because the disk cannot accept writes", "reason", diskErr)
 		} else if !warned {
-			g.node.logger.Warn("hand over because of the disk", "error", err)
+			g.node.logger.Warn("the disk cannot accept writes, and the leadership transfer failed", "error", err)
 		}
 		warned = err != nil
 	}
@@ -96,7 +96,7 @@ func (g *monitor) watchDisk(ctx context.Context) {
 // limit.
 func (n *Node) watchTransfers(limit time.Duration) *raftfix.TransferWatch {
 	return &raftfix.TransferWatch{Limit: limit, OnStuck: func(elapsed time.Duration) {
-		n.failStalled("a transfer of leadership never ended", "since", elapsed)
+		n.failStalled("a leadership transfer never completed", "since", elapsed)
 	}}
 }
 
@@ -112,7 +112,7 @@ func (g *monitor) snapshotLoop(ctx context.Context) {
 			continue
 		}
 		if err := await(ctx, g.node.raft.Snapshot()); err != nil {
-			g.node.logger.Warn("take a snapshot", "error", err)
+			g.node.logger.Warn("failed to take a snapshot", "error", err)
 			continue
 		}
 		lastSnapshot, seq = time.Now(), currentSeq

@@ -37,7 +37,7 @@ func (n *Node) HandOver(ctx context.Context, to string) error {
 	if _, ok := errors.AsType[*directory.Error](err); err == nil || ok {
 		return err
 	}
-	return unavailableError(err, "the leadership could not be handed over")
+	return unavailableError(err, "failed to transfer leadership")
 }
 
 // awaitLeader waits until the named node is the leader. This can fail because another node won the election, or because
@@ -53,7 +53,7 @@ func (n *Node) awaitLeader(ctx context.Context, name string) error {
 		select {
 		case <-leader.changed:
 		case <-ctx.Done():
-			return unavailableError(nil, "%s did not take over; see who leads, and try again", name)
+			return unavailableError(nil, "%s did not become the leader; check the current leader and try again", name)
 		}
 	}
 }
@@ -112,7 +112,7 @@ func (m *membership) candidates(to string) ([]raft.Server, error) {
 	if to == "" {
 		others := slices.DeleteFunc(m.voters(), func(s raft.Server) bool { return s.ID == m.self.ID })
 		if len(others) == 0 {
-			return nil, directory.Errorf(directory.KindConflict, "", "no other member has a vote, so none can take the leadership over")
+			return nil, directory.Errorf(directory.KindConflict, "", "cannot transfer leadership because there is no other voter")
 		}
 		return others, nil
 	}
@@ -120,11 +120,11 @@ func (m *membership) candidates(to string) ([]raft.Server, error) {
 	i := slices.IndexFunc(servers, matchNameOrID(to))
 	switch {
 	case i < 0:
-		return nil, directory.Errorf(directory.KindNotFound, "to", "there is no member %q", to)
+		return nil, directory.Errorf(directory.KindNotFound, "to", "cluster member %q not found", to)
 	case servers[i].ID == m.self.ID:
 		return nil, nil
 	case servers[i].Suffrage != raft.Voter:
-		return nil, directory.Errorf(directory.KindConflict, "to", "%s has no vote yet, so it cannot lead", peer.NodeName(servers[i].ID))
+		return nil, directory.Errorf(directory.KindConflict, "to", "%s is not a voter yet, so it cannot become the leader", peer.NodeName(servers[i].ID))
 	}
 	return servers[i : i+1], nil
 }
@@ -151,7 +151,7 @@ func (m *membership) chooseSuccessor(ctx context.Context, candidates []raft.Serv
 		reasons = append(reasons, peer.NodeName(next.candidate.ID)+" "+next.problem)
 	}
 	slices.Sort(reasons)
-	return raft.Server{}, unavailableError(nil, "the leadership cannot be handed over: %s", strings.Join(reasons, ", "))
+	return raft.Server{}, unavailableError(nil, "cannot transfer leadership: %s", strings.Join(reasons, ", "))
 }
 
 // matchNameOrID returns a predicate that matches a server by its node name or server ID.

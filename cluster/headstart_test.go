@@ -30,20 +30,20 @@ func TestEarlySender_sendsEntriesAheadOfRaft(t *testing.T) {
 		request *raft.AppendEntriesRequest // what Raft sends after they are stored
 		want    []sent
 	}{
-		"it has what is before":   {func(s *earlySender) { ack(s, emptyRequest(7, 5)) }, entriesRequest(7, 9, 7), []sent{early}},
-		"it was sent that":        {func(s *earlySender) { ack(s, entriesRequest(5, 7, 5)) }, entriesRequest(7, 9, 7), []sent{early}},
-		"an older answer is late": {func(s *earlySender) { ack(s, entriesRequest(5, 7, 5)); ack(s, emptyRequest(5, 5)) }, entriesRequest(7, 9, 7), []sent{early}},
-		"raft sends more":         {func(s *earlySender) { ack(s, emptyRequest(7, 5)) }, entriesRequest(7, 10, 7), []sent{early, {7, 10, 7}}},
-		"raft begins earlier":     {func(s *earlySender) { ack(s, emptyRequest(7, 5)) }, entriesRequest(6, 8, 7), []sent{early, {6, 8, 7}}},
-		"it lacks an entry":       {func(s *earlySender) { ack(s, emptyRequest(6, 5)) }, entriesRequest(7, 9, 7), []sent{byRaft}},
-		"nothing is known of it":  {func(*earlySender) {}, entriesRequest(7, 9, 7), []sent{byRaft}},
-		"only that it is there":   {func(s *earlySender) { ack(s, &raft.AppendEntriesRequest{Term: 3}) }, entriesRequest(7, 9, 7), []sent{byRaft}},
-		"it refused": {func(s *earlySender) {
+		"follower has the preceding entries":           {func(s *earlySender) { ack(s, emptyRequest(7, 5)) }, entriesRequest(7, 9, 7), []sent{early}},
+		"follower was just sent the preceding entries": {func(s *earlySender) { ack(s, entriesRequest(5, 7, 5)) }, entriesRequest(7, 9, 7), []sent{early}},
+		"an older response arrives late":               {func(s *earlySender) { ack(s, entriesRequest(5, 7, 5)); ack(s, emptyRequest(5, 5)) }, entriesRequest(7, 9, 7), []sent{early}},
+		"raft sends more":                              {func(s *earlySender) { ack(s, emptyRequest(7, 5)) }, entriesRequest(7, 10, 7), []sent{early, {7, 10, 7}}},
+		"raft starts at an earlier entry":              {func(s *earlySender) { ack(s, emptyRequest(7, 5)) }, entriesRequest(6, 8, 7), []sent{early, {6, 8, 7}}},
+		"follower lacks an entry":                      {func(s *earlySender) { ack(s, emptyRequest(6, 5)) }, entriesRequest(7, 9, 7), []sent{byRaft}},
+		"unknown follower":                             {func(*earlySender) {}, entriesRequest(7, 9, 7), []sent{byRaft}},
+		"follower acknowledged only a heartbeat":       {func(s *earlySender) { ack(s, &raft.AppendEntriesRequest{Term: 3}) }, entriesRequest(7, 9, 7), []sent{byRaft}},
+		"follower rejected a request": {func(s *earlySender) {
 			ack(s, emptyRequest(7, 5))
 			s.recordResponse("b-1", "", emptyRequest(7, 5), false)
 		}, entriesRequest(7, 9, 7), []sent{byRaft}},
-		"another term began": {func(s *earlySender) { ack(s, emptyRequest(7, 5)); ack(s, later) }, entriesRequest(7, 9, 7), []sent{byRaft}},
-		"it is silent": {func(s *earlySender) {
+		"a new term started": {func(s *earlySender) { ack(s, emptyRequest(7, 5)); ack(s, later) }, entriesRequest(7, 9, 7), []sent{byRaft}},
+		"follower stopped responding": {func(s *earlySender) {
 			ack(s, emptyRequest(7, 5))
 			s.followers["b-1"].lastAck = time.Now().Add(-time.Second)
 		}, entriesRequest(7, 9, 7), []sent{byRaft}},
@@ -60,7 +60,7 @@ func TestEarlySender_sendsEntriesAheadOfRaft(t *testing.T) {
 			s.sendEarly(entriesRequest(7, 9, 0).Entries)
 			var resp raft.AppendEntriesResponse
 			if err := s.sendOrWait("b-1", "b-1@b:1", test.request, &resp); err != nil || !resp.Success {
-				t.Errorf("answered %+v, %v", resp, err)
+				t.Errorf("sendOrWait() = %+v, %v", resp, err)
 			}
 			got := []sent{}
 			for range test.want {
@@ -84,7 +84,7 @@ func TestEarlySender_reportsFailure(t *testing.T) {
 	s.sendEarly(entriesRequest(7, 9, 0).Entries)
 	var resp raft.AppendEntriesResponse
 	if err := s.sendOrWait("b-1", "b-1@b:1", entriesRequest(7, 9, 7), &resp); !errors.Is(err, errUnreachable) || resp.Success {
-		t.Errorf("answered %+v, %v", resp, err)
+		t.Errorf("sendOrWait() = %+v, %v", resp, err)
 	}
 }
 
@@ -95,29 +95,29 @@ func TestEarlySender_announcesCommits(t *testing.T) {
 		steps func(s *earlySender)
 		want  []uint64 // commit indexes
 	}{
-		"it has the entry":     {func(s *earlySender) { ack(s, entriesRequest(7, 9, 7)); s.recordCommit(ninth) }, []uint64{9}},
-		"it is the slower one": {func(s *earlySender) { s.recordCommit(ninth); ack(s, entriesRequest(7, 9, 7)) }, []uint64{9}},
-		"it has a part":        {func(s *earlySender) { ack(s, entriesRequest(7, 8, 7)); s.recordCommit(ninth) }, []uint64{8}},
-		"it is told once": {func(s *earlySender) {
+		"follower has the entry":                 {func(s *earlySender) { ack(s, entriesRequest(7, 9, 7)); s.recordCommit(ninth) }, []uint64{9}},
+		"follower acknowledges after the commit": {func(s *earlySender) { s.recordCommit(ninth); ack(s, entriesRequest(7, 9, 7)) }, []uint64{9}},
+		"follower has some of the entries":       {func(s *earlySender) { ack(s, entriesRequest(7, 8, 7)); s.recordCommit(ninth) }, []uint64{8}},
+		"commit is announced only once": {func(s *earlySender) {
 			ack(s, entriesRequest(7, 9, 7))
 			s.recordCommit(ninth)
 			ack(s, emptyRequest(9, 7))
 		}, []uint64{9}},
-		"nobody reads": {func(s *earlySender) { time.Sleep(time.Second); ack(s, entriesRequest(7, 9, 7)); s.recordCommit(ninth) }, nil},
-		"a read comes later": {func(s *earlySender) {
+		"no recent read": {func(s *earlySender) { time.Sleep(time.Second); ack(s, entriesRequest(7, 9, 7)); s.recordCommit(ninth) }, nil},
+		"read after the commit": {func(s *earlySender) {
 			time.Sleep(time.Second)
 			ack(s, entriesRequest(7, 9, 7))
 			s.recordCommit(ninth)
 			s.recordRead()
 		}, []uint64{9}},
-		"raft has told it": {func(s *earlySender) {
+		"raft already sent the commit index": {func(s *earlySender) {
 			ack(s, entriesRequest(7, 9, 7))
 			ack(s, emptyRequest(9, 9))
 			s.recordCommit(ninth)
 		}, nil},
-		"it has nothing new":     {func(s *earlySender) { ack(s, emptyRequest(7, 7)); s.recordCommit(ninth) }, nil},
-		"another leader's entry": {func(s *earlySender) { ack(s, entriesRequest(7, 9, 7)); s.recordCommit(&raft.Log{Index: 9, Term: 4}) }, nil},
-		"it has refused meanwhile": {func(s *earlySender) {
+		"follower has no new entries": {func(s *earlySender) { ack(s, emptyRequest(7, 7)); s.recordCommit(ninth) }, nil},
+		"another leader's entry":      {func(s *earlySender) { ack(s, entriesRequest(7, 9, 7)); s.recordCommit(&raft.Log{Index: 9, Term: 4}) }, nil},
+		"follower rejected a later request": {func(s *earlySender) {
 			ack(s, entriesRequest(7, 9, 7))
 			s.recordResponse("b-1", "", emptyRequest(9, 7), false)
 			s.recordCommit(ninth)
@@ -131,7 +131,7 @@ func TestEarlySender_announcesCommits(t *testing.T) {
 					return nil
 				}, func(_ raft.ServerID, args *raft.AppendEntriesRequest, success bool) {
 					if got = append(got, args.LeaderCommitIndex); !success || len(args.Entries) > 0 || args.PrevLogEntry < args.LeaderCommitIndex {
-						t.Errorf("sent %+v, agreed: %v", args, success)
+						t.Errorf("sent %+v, success: %v", args, success)
 					}
 				})
 				s.recordRead()

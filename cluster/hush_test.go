@@ -21,13 +21,13 @@ func TestIdleSuppressor_holdsRepeatedRequests(t *testing.T) {
 		"heartbeat": {Term: 3}, "entries": {Term: 3, PrevLogEntry: 7, PrevLogTerm: 3, Entries: []*raft.Log{{Index: 8}}}, "first": emptyRequest(7, 6),
 	} {
 		if h.hold("b-1", request) {
-			t.Errorf("%s: answered in the follower's name", name)
+			t.Errorf("%s: got a synthetic response", name)
 		}
 	}
 	h.recordResponse("b-1", emptyRequest(7, 6), true)
 	start := time.Now()
 	if h.hold("b-1", emptyRequest(7, 6)) || time.Since(start) < maxHold/2 {
-		t.Errorf("a repetition was sent, or answered without news, after %s", time.Since(start))
+		t.Errorf("a repeated request was not held: hold returned after %s", time.Since(start))
 	}
 	for name, change := range map[string]func(){
 		"stored": func() {
@@ -42,13 +42,13 @@ func TestIdleSuppressor_holdsRepeatedRequests(t *testing.T) {
 		h.recordResponse("b-1", emptyRequest(7, 6), true)
 		time.AfterFunc(time.Millisecond, change)
 		if !h.hold("b-1", emptyRequest(7, 6)) {
-			t.Errorf("%s: raft was kept waiting", name)
+			t.Errorf("%s: the held request was not released", name)
 		}
 	}
 	// A change from before the request was held also releases it.
 	h.recordResponse("b-1", emptyRequest(7, 6), true)
 	if !h.hold("b-1", emptyRequest(7, 6)) {
-		t.Error("a request was held although there are news")
+		t.Error("a request was held although the commit index had changed")
 	}
 	// A request is not a repetition if the previous one was rejected, went to another follower, or was in another term.
 	h.recordResponse("b-1", emptyRequest(7, 7), false)
@@ -56,7 +56,7 @@ func TestIdleSuppressor_holdsRepeatedRequests(t *testing.T) {
 	later := emptyRequest(7, 7)
 	later.Term = 4
 	if h.hold("b-1", emptyRequest(7, 7)) || h.hold("c-1", later) {
-		t.Error("answered in the name of a follower that has not heard it")
+		t.Error("got a synthetic response for a request that the follower has not acknowledged")
 	}
 }
 
@@ -68,11 +68,11 @@ func TestIdleSuppressor_requiresRecentHeartbeat(t *testing.T) {
 		respond func(h *idleSuppressor)
 		want    bool
 	}{
-		"it answered lately":                    {0, func(*idleSuppressor) {}, true},
-		"it answered long ago":                  {2 * maxResponseAge, func(*idleSuppressor) {}, false},
-		"it answers heartbeats":                 {2 * maxResponseAge, func(h *idleSuppressor) { h.recordResponse("b-1", heartbeat, true) }, true},
-		"it answers heartbeats of another term": {2 * maxResponseAge, func(h *idleSuppressor) { h.recordResponse("b-1", &raft.AppendEntriesRequest{Term: 4}, true) }, false},
-		"it does not answer":                    {0, func(h *idleSuppressor) { h.recordResponse("b-1", heartbeat, false) }, false},
+		"recent response":                    {0, func(*idleSuppressor) {}, true},
+		"old response":                       {2 * maxResponseAge, func(*idleSuppressor) {}, false},
+		"heartbeat response":                 {2 * maxResponseAge, func(h *idleSuppressor) { h.recordResponse("b-1", heartbeat, true) }, true},
+		"heartbeat response in another term": {2 * maxResponseAge, func(h *idleSuppressor) { h.recordResponse("b-1", &raft.AppendEntriesRequest{Term: 4}, true) }, false},
+		"failed heartbeat":                   {0, func(h *idleSuppressor) { h.recordResponse("b-1", heartbeat, false) }, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			h := newIdleSuppressor(nil)
@@ -88,7 +88,7 @@ func TestIdleSuppressor_requiresRecentHeartbeat(t *testing.T) {
 			})
 			start := time.Now()
 			if got := h.hold("b-1", emptyRequest(7, 6)); got != test.want || time.Since(start) > maxHold/2 {
-				t.Errorf("answered %v after %s", got, time.Since(start))
+				t.Errorf("hold() = %v after %s", got, time.Since(start))
 			}
 		})
 	}

@@ -53,18 +53,18 @@ func TestBatcher_accumulatesWhileAnEntryIsInFlight(t *testing.T) {
 		waiting, size int // number and total size in bytes of the queued commands
 		want          bool
 	}{
-		"idle":                              {0, 1, 10, true},
-		"one under way":                     {1, 100, 1000, false},
-		"an entry's commands wait":          {3, 256, 1000, true},
-		"an entry's bytes wait":             {3, 10, 128 << 10, true},
-		"as many under way as there may be": {4, 1000, 1 << 20, false},
+		"idle":                                {0, 1, 10, true},
+		"one entry in flight":                 {1, 100, 1000, false},
+		"enough commands for a full entry":    {3, 256, 1000, true},
+		"enough bytes for a full entry":       {3, 10, 128 << 10, true},
+		"maximum number of entries in flight": {4, 1000, 1 << 20, false},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			b := &batcher{queue: make([]*proposal, test.waiting), bytes: test.size}
 			b.inFlight.Store(test.inFlight)
 			if got := b.canPropose(); got != test.want {
-				t.Errorf("%v", got)
+				t.Errorf("canPropose() = %v", got)
 			}
 		})
 	}
@@ -77,11 +77,11 @@ func TestBatcher_timeNeverGoesBack(t *testing.T) {
 	b := &batcher{now: func() time.Time { return clock }, appliedTime: func() directory.Time { return applied }}
 	first, second := b.assignTimestamp(), b.assignTimestamp()
 	if first != 5_001 || second != 5_002 {
-		t.Errorf("stamps %d and %d, want 5001 and 5002", first, second)
+		t.Errorf("timestamps are %d and %d, want 5001 and 5002", first, second)
 	}
 	clock = time.UnixMicro(9_000)
 	if third := b.assignTimestamp(); third != 9_000 {
-		t.Errorf("stamp %d, want the clock's 9000", third)
+		t.Errorf("timestamp is %d, want the clock's time 9000", third)
 	}
 }
 
@@ -100,7 +100,7 @@ func TestCheckApplyLag_rejectsWritesAboveLimit(t *testing.T) {
 	for _, test := range tests {
 		err := checkApplyLag(test.commit, test.applied, test.barrierIndex)
 		if rejected := directory.KindOf(err) == directory.KindUnavailable; rejected != test.rejected {
-			t.Errorf("commit %d, applied %d, settled %d: %v", test.commit, test.applied, test.barrierIndex, err)
+			t.Errorf("commit %d, applied %d, barrier index %d: %v", test.commit, test.applied, test.barrierIndex, err)
 		}
 	}
 }
@@ -136,10 +136,10 @@ func TestEncodeFailure_roundTrip(t *testing.T) {
 	for _, test := range tests {
 		_, err := decodeResponse(encodeFailure(test.err))
 		if test.want != nil && !errors.Is(err, test.want) {
-			t.Errorf("%v arrives as %v", test.err, err)
+			t.Errorf("%v was decoded as %v", test.err, err)
 		}
 		if got := directory.KindOf(err); got != test.kind {
-			t.Errorf("%v arrives as %v, want %v", test.err, got, test.kind)
+			t.Errorf("%v was decoded as %v, want %v", test.err, got, test.kind)
 		}
 	}
 }
@@ -152,7 +152,7 @@ func TestMembership_allNodesChooseTheSameFounders(t *testing.T) {
 	for _, self := range seeds {
 		m := &membership{config: Config{Seeds: seeds, BootstrapExpect: 3}, self: peer.Address{Host: self}}
 		if got := m.founders(); !slices.Equal(got, want) {
-			t.Errorf("%s takes %v for founders, want %v", self, got, want)
+			t.Errorf("%s chose the founders %v, want %v", self, got, want)
 		}
 	}
 }
@@ -162,10 +162,10 @@ func TestVerifyQuorum_failsWithoutVoters(t *testing.T) {
 	r := &readConfirmer{self: peer.Address{ID: "a-1", Host: "h:1"}}
 	from := &leader{address: peer.Address{ID: "b-1", Host: "h:2"}}
 	if err := r.verifyQuorum(context.Background(), from, readIndex{voters: []string{"b-1@h:2"}}); err != nil {
-		t.Errorf("the only voter leads and has answered: %v", err)
+		t.Errorf("verifyQuorum with the leader as the only voter: %v", err)
 	}
 	if err := r.verifyQuorum(context.Background(), from, readIndex{}); err == nil {
-		t.Error("confirmed by nobody")
+		t.Error("a read was confirmed without any voters")
 	}
 }
 

@@ -29,17 +29,17 @@ func (n *Node) Keep(ctx context.Context, id, actor string) error {
 	members := n.surveyHealth(ctx)
 	i := slices.IndexFunc(members, func(m directory.Member) bool { return m.ID == id || m.Node == id })
 	if i < 0 {
-		return directory.Errorf(directory.KindNotFound, "", "there is no member %q", id)
+		return directory.Errorf(directory.KindNotFound, "", "cluster member %q not found", id)
 	}
 	switch member := members[i]; {
 	case n.divergence.isExcluded():
 		return unavailableError(nil, "%s; send the request to another node", errExcluded)
 	case member.State != directory.MemberUp:
-		return directory.Errorf(directory.KindConflict, "", "%s does not respond", member.Node)
+		return directory.Errorf(directory.KindConflict, "", "%s is not responding", member.Node)
 	case member.Divergence == directory.DivergenceExcluded:
-		return directory.Errorf(directory.KindConflict, "", "%s is excluded, because a majority of the voters has other data", member.Node)
+		return directory.Errorf(directory.KindConflict, "", "%s is excluded because a majority of the voters has different data", member.Node)
 	case member.Divergence == directory.DivergenceNone:
-		return directory.Errorf(directory.KindConflict, "", "there is nothing to decide: %s knows of no difference that lacks a majority", member.Node)
+		return directory.Errorf(directory.KindConflict, "", "there is nothing to decide: %s reports no unresolved divergence", member.Node)
 	}
 	id = members[i].ID
 	if err := n.HandOver(ctx, id); err != nil {
@@ -90,13 +90,13 @@ func (n *Node) resolveDivergence(ctx context.Context, id, actor string) error {
 		}
 	}
 	if _, err := n.Propose(ctx, command.Command{Actor: actor, Payload: &command.KeepNode{Name: n.identity.Node}}); err != nil {
-		n.logger.Error("record the choice in the audit log", "error", err)
+		n.logger.Error("failed to record the choice in the audit log", "error", err)
 	}
 	if s == subjectEntries {
 		return nil
 	}
 	if err := n.dropLog(ctx); err != nil {
-		n.logger.Error("take a snapshot; replacements may differ from this node", "error", err)
+		n.logger.Error("failed to take a snapshot; replacement nodes may diverge from this node", "error", err)
 	}
 	return nil
 }
@@ -140,11 +140,11 @@ func (n *Node) demoteNext(ctx context.Context, s subject, catchUpDeadline time.T
 		n.setSplit(s, 0)
 		return nil
 	case agreement.Outvoted:
-		return directory.Errorf(directory.KindConflict, "", "a majority of the voters now has other data than %s", n.identity.Node)
+		return directory.Errorf(directory.KindConflict, "", "a majority of the voters now has data that differs from that of %s", n.identity.Node)
 	}
 	members := n.participants(ctx)
 	if ctx.Err() != nil { // The voters did not respond because the request has ended.
-		return unavailableError(ctx.Err(), "the voters could not be changed in time; try again")
+		return unavailableError(ctx.Err(), "timed out while changing the voters; try again")
 	}
 	var down []string
 	for _, member := range members {

@@ -34,7 +34,7 @@ func (n *Node) raiseLevelLoop(ctx context.Context) {
 		level, laggard := n.supportedLevel(ctx)
 		if level <= current {
 			if laggard != blocked {
-				n.logger.Info("newer behaviour waits until every member supports it", "level", command.MaxLevel, "waiting_for", laggard)
+				n.logger.Info("new features are disabled until every node supports them", "level", command.MaxLevel, "waiting_for", laggard)
 			}
 			blocked = laggard
 			continue
@@ -69,8 +69,8 @@ func (n *Node) awaitLevel(ctx context.Context, level uint64) error {
 	for n.fsm.View().Level() < level {
 		select {
 		case <-ctx.Done():
-			return unavailableError(fmt.Errorf("level %d is not in force", level),
-				"this region is being upgraded: what the request needs comes once every node runs the new release")
+			return unavailableError(fmt.Errorf("level %d is not active", level),
+				"this region is being upgraded; try again once every node runs the new release")
 		case <-n.stopped:
 			return unavailableError(errDraining, "this node is shutting down")
 		case <-time.After(levelInterval / 4):

@@ -30,10 +30,10 @@ func TestLevel_waitsForEveryMember(t *testing.T) {
 	leader, down := c.Leader(), c.Followers()[0]
 	c.Kill(down)
 	if level, laggard := c.Node(leader).SupportedLevel(t.Context()); level >= command.MaxLevel || laggard != c.Name(down) {
-		t.Errorf("with %s down level %d is supported, held up by %q", c.Name(down), level, laggard)
+		t.Errorf("with %s down, SupportedLevel() = %d, %q", c.Name(down), level, laggard)
 	}
 	c.Start(down)
-	clustertest.Eventually(t, "it is back", func() bool {
+	clustertest.Eventually(t, "the restarted node supports the level", func() bool {
 		level, _ := c.Node(c.Leader()).SupportedLevel(t.Context())
 		return level == command.MaxLevel
 	}, nil)
@@ -46,7 +46,7 @@ func TestLevel_commandsWaitForTheirLevel(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
 	if err := c.Node(0).AwaitLevel(ctx, command.MaxLevel+1); directory.KindOf(err) != directory.KindUnavailable {
-		t.Errorf("a command of a level to come: %v", err)
+		t.Errorf("waiting for a future level: %v", err)
 	}
 	// The level is raised shortly after the cluster is bootstrapped. The write waits until then.
 	if _, err := c.Node(0).Propose(t.Context(), command.Command{Payload: &command.AckMessages{}}); err != nil {

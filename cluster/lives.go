@@ -45,10 +45,10 @@ func (l *livenessTracker) logChanges(m *membership) {
 		switch reachable := server.ID == m.self.ID || time.Since(last) < unreachableAfter; {
 		case !reachable && !wasUnreachable:
 			l.unreachable[server.ID] = last
-			m.logger.Warn("a member does not answer", "member", peer.NodeName(server.ID), "since", last.UTC())
+			m.logger.Warn("a node is unreachable", "member", peer.NodeName(server.ID), "since", last.UTC())
 		case reachable && wasUnreachable:
 			delete(l.unreachable, server.ID)
-			m.logger.Info("a member answers again", "member", peer.NodeName(server.ID), "silent_for", last.Sub(since).Round(time.Millisecond))
+			m.logger.Info("a node is reachable again", "member", peer.NodeName(server.ID), "silent_for", last.Sub(since).Round(time.Millisecond))
 		}
 	}
 	maps.DeleteFunc(l.unreachable, func(id raft.ServerID, _ time.Time) bool { return !containsServer(servers, id) })

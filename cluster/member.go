@@ -78,7 +78,7 @@ func (s *session) handleJoin(ctx context.Context, r *wire.Reader, _ *wire.Writer
 		return err
 	}
 	if joiner.ID != s.peer.From.ID || joiner.Host == "" {
-		return fmt.Errorf("%s asks to join as %s", s.peer.From.ID, joiner.ID)
+		return fmt.Errorf("%s cannot join as %s", s.peer.From.ID, joiner.ID)
 	}
 	if err := s.node.members.checkNotRemoved(joiner); err != nil {
 		return err
@@ -105,19 +105,19 @@ func (m *membership) admit(ctx context.Context, joiner peer.Address) error {
 		case existing == joiner:
 			return m.awaitCommit(ctx, term) // An earlier request may have timed out.
 		case existing.ID == joiner.ID:
-			m.logger.Info("a member has a new address", "member", peer.NodeName(joiner.ID), "address", joiner.Host)
+			m.logger.Info("a node has a new address", "member", peer.NodeName(joiner.ID), "address", joiner.Host)
 			return m.addServer(ctx, server.Suffrage, joiner)
 		case peer.NodeName(existing.ID) == peer.NodeName(joiner.ID):
 			if _, err := m.call(ctx, existing, callTerm); err == nil {
-				return fmt.Errorf("node name %q is in use by a member at %s: give each node its own certificate", peer.NodeName(joiner.ID), existing.Host)
+				return fmt.Errorf("node name %q is already in use at %s; give each node its own certificate", peer.NodeName(joiner.ID), existing.Host)
 			}
-			m.logger.Info("a member came back without its data; removing its former self", "member", peer.NodeName(joiner.ID))
+			m.logger.Info("a node restarted without its data; removing its previous incarnation", "member", peer.NodeName(joiner.ID))
 			if err := await(ctx, m.raft.RemoveServer(existing.ID, 0, 0)); err != nil {
-				return fmt.Errorf("remove the former incarnation: %w", err)
+				return fmt.Errorf("remove the previous incarnation: %w", err)
 			}
 		}
 	}
-	m.logger.Info("a node joins", "member", peer.NodeName(joiner.ID), "address", joiner.Host)
+	m.logger.Info("a node is joining", "member", peer.NodeName(joiner.ID), "address", joiner.Host)
 	return m.addServer(ctx, raft.Nonvoter, joiner)
 }
 
@@ -215,7 +215,7 @@ func (m *membership) updateAddress(ctx context.Context) bool {
 		changeCtx, cancel := context.WithTimeout(ctx, configChangeTimeout)
 		defer cancel()
 		err := m.addServer(changeCtx, server.Suffrage, peer.Address{ID: server.ID, Host: host})
-		m.logger.Info("a member has a new address", "member", peer.NodeName(server.ID), "address", host, "error", err)
+		m.logger.Info("a node has a new address", "member", peer.NodeName(server.ID), "address", host, "error", err)
 		return true
 	}
 	return false
@@ -234,7 +234,7 @@ func (m *membership) promote(ctx context.Context) {
 		changeCtx, cancel := context.WithTimeout(ctx, configChangeTimeout)
 		defer cancel()
 		err := await(changeCtx, m.raft.AddVoter(server.ID, server.Address, 0, 0))
-		m.logger.Info("a member gets a vote", "member", peer.NodeName(server.ID), "error", err)
+		m.logger.Info("promoting a node to voter", "member", peer.NodeName(server.ID), "error", err)
 		delete(m.caughtUpSince, server.ID)
 		return // one change at a time
 	}
@@ -266,7 +266,7 @@ func (m *membership) remove(ctx context.Context, id, actor string) error {
 	servers := m.activeServers()
 	i := slices.IndexFunc(servers, matchNameOrID(id))
 	if i < 0 {
-		return directory.Errorf(directory.KindNotFound, "", "there is no member %q", id)
+		return directory.Errorf(directory.KindNotFound, "", "cluster member %q not found", id)
 	}
 	if servers[i].Suffrage == raft.Voter {
 		if err := m.checkQuorumWithout(ctx, servers[i]); err != nil {
@@ -276,7 +276,7 @@ func (m *membership) remove(ctx context.Context, id, actor string) error {
 	if servers[i].ID == m.self.ID {
 		// The leader transfers leadership first, and the caller retries with the new leader.
 		if err := m.handOver(ctx, ""); err != nil {
-			return fmt.Errorf("hand over before leaving: %w", err)
+			return fmt.Errorf("transfer leadership before removal: %w", err)
 		}
 		return errNotLeader
 	}
@@ -290,7 +290,7 @@ func (m *membership) remove(ctx context.Context, id, actor string) error {
 	if err := step(); err != nil {
 		return fmt.Errorf("remove %q: %w", id, err)
 	}
-	m.logger.Info("a member was removed", "member", peer.NodeName(servers[i].ID))
+	m.logger.Info("removed a node from the cluster", "member", peer.NodeName(servers[i].ID))
 	return nil
 }
 
@@ -300,7 +300,7 @@ func (m *membership) remove(ctx context.Context, id, actor string) error {
 func (m *membership) checkQuorumWithout(ctx context.Context, leaving raft.Server) error {
 	others := slices.DeleteFunc(m.voters(), func(s raft.Server) bool { return s.ID == leaving.ID })
 	if len(others) == 0 {
-		return directory.Errorf(directory.KindConflict, "", "%s has the only vote: the region would end with it", peer.NodeName(leaving.ID))
+		return directory.Errorf(directory.KindConflict, "", "cannot remove %s because it is the only voter", peer.NodeName(leaving.ID))
 	}
 	var healthy atomic.Int64
 	var wg sync.WaitGroup
@@ -313,8 +313,7 @@ func (m *membership) checkQuorumWithout(ctx context.Context, leaving raft.Server
 	}
 	wg.Wait()
 	if majority := len(others)/2 + 1; int(healthy.Load()) < majority {
-		return directory.Errorf(directory.KindConflict, "", "%d of the %d voters that would remain are healthy, and a majority "+
-			"is %d: remove those that are down first, or bring them back", healthy.Load(), len(others), majority)
+		return directory.Errorf(directory.KindConflict, "", "only %d of the %d remaining voters are healthy, but a majority requires %d; first restart or remove the voters that are down", healthy.Load(), len(others), majority)
 	}
 	return nil
 }

@@ -39,19 +39,19 @@ func newMetrics(n *Node) *metrics {
 		gauges: n.gauges(),
 		proposeSeconds: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Name: "domicile_cluster_propose_seconds", Buckets: seconds,
-			Help: "Time from the request to its answer, on the node that received it, by outcome.",
+			Help: "Time from a write request to its response on the node that received it, by outcome.",
 		}, []string{"outcome"}),
 		queueSeconds:     histogram("queue_seconds", "Time a command waits in the leader's queue.", seconds),
 		batchCommands:    histogram("batch_commands", "Commands per log entry.", []float64{1, 2, 4, 8, 16, 32, 64, 128, 256}),
-		queueFull:        counter("queue_full_total", "Writes refused because the leader's queue was full."),
-		retries:          counter("retries_total", "Further tries of writes whose leader moved or whose answer was lost."),
+		queueFull:        counter("queue_full_total", "Writes rejected because the leader's queue was full."),
+		retries:          counter("retries_total", "Retries of writes after a leader change or a lost response."),
 		forwardedIn:      counter("forwarded_in_total", "Writes received from other nodes."),
-		forwardedOut:     counter("forwarded_out_total", "Writes sent to the leader, tries counted one by one."),
+		forwardedOut:     counter("forwarded_out_total", "Writes forwarded to the leader, including retries."),
 		readIndexSeconds: histogram("read_index_seconds", "Time to confirm a read.", seconds),
 		readsShared:      counter("reads_shared_total", "Reads that shared a confirmation with another one."),
-		leaderChanges:    counter("leader_changes_total", "Times this node learnt of another leader."),
-		crashTakeovers:   counter("crash_takeovers_total", "Times this node stood for election because the leader's process was gone."),
-		refusedPeers:     counter("refused_peers_total", "Peer connections refused: wrong region, cluster, node or certificate."),
+		leaderChanges:    counter("leader_changes_total", "Leader changes seen by this node."),
+		crashTakeovers:   counter("crash_takeovers_total", "Elections that this node started because the leader's process had exited."),
+		refusedPeers:     counter("refused_peers_total", "Peer connections rejected because of a wrong region, cluster, node or certificate."),
 	}
 }
 
@@ -69,33 +69,33 @@ func (n *Node) gauges() []prometheus.Collector {
 	divergence := func(state directory.Divergence) prometheus.Collector {
 		return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "domicile_cluster_divergence", ConstLabels: prometheus.Labels{"state": string(state)},
-			Help: "1 while this node's data differs from that of others: it is excluded, or no version has a majority.",
+			Help: "1 while this node's data differs from that of other nodes, and either it is excluded or no version has a majority.",
 		}, func() float64 { return boolToFloat(n.divergence.state() == state) })
 	}
 	return []prometheus.Collector{
 		divergence(directory.DivergenceExcluded), divergence(directory.DivergenceDisputed), divergence(directory.DivergenceMismatched),
-		gauge("compared_timestamp_seconds", "When all members in service last had the same full state; 0: not since this node started.", func() float64 {
+		gauge("compared_timestamp_seconds", "When all nodes in service last had the same full state, or 0 if that has not happened since this node started.", func() float64 {
 			return float64(max(0, n.comparisons.status().lastMatch.Unix()))
 		}),
-		gauge("is_leader", "1 on the leader.", func() float64 { return boolToFloat(n.raft.State() == raft.Leader) }),
+		gauge("is_leader", "1 while this node is the leader.", func() float64 { return boolToFloat(n.raft.State() == raft.Leader) }),
 		gauge("has_leader", "1 while a leader is known.", func() float64 { return boolToFloat(n.leadership.current.Load().isKnown()) }),
-		gauge("ready", "1 while the node should get requests.", func() float64 { return boolToFloat(n.Ready() == nil) }),
-		gauge("quiet", "1 while the region, which was restored, sends no mails and calls nobody: domicile quiet end.", func() float64 { return boolToFloat(n.Quiet()) }),
-		gauge("term", "The node's raft term.", func() float64 { return float64(n.raft.CurrentTerm()) }),
-		gauge("commit_index", "Newest log entry known to be committed.", func() float64 { return float64(n.raft.CommitIndex()) }),
-		gauge("applied_index", "Newest command entry in the state.", func() float64 { return float64(n.fsm.Index()) }),
-		gauge("seq", "Newest command in the state.", func() float64 { return float64(n.fsm.View().Seq()) }),
+		gauge("ready", "1 while the node is ready to receive requests.", func() float64 { return boolToFloat(n.Ready() == nil) }),
+		gauge("quiet", "1 while the restored region is in quiet mode and sends no emails or outbound requests; end it with domicile quiet end.", func() float64 { return boolToFloat(n.Quiet()) }),
+		gauge("term", "The node's current Raft term.", func() float64 { return float64(n.raft.CurrentTerm()) }),
+		gauge("commit_index", "Index of the last log entry known to be committed.", func() float64 { return float64(n.raft.CommitIndex()) }),
+		gauge("applied_index", "Index of the last command entry applied to the state.", func() float64 { return float64(n.fsm.Index()) }),
+		gauge("seq", "Sequence number of the last command applied to the state.", func() float64 { return float64(n.fsm.View().Seq()) }),
 		gauge("organizations", "Organizations in the ledger.", func() float64 { return float64(n.fsm.View().OrganizationCount()) }),
-		gauge("frozen_organizations", "Organizations that take no writes because they are being moved.", func() float64 { return float64(n.fsm.View().FrozenCount()) }),
-		gauge("sessions", "Open sessions in the ledger, expired ones that wait for the sweep included.", func() float64 { return float64(n.fsm.View().SessionCount()) }),
-		gauge("last_backup_timestamp_seconds", "When the newest backup that was sent whole began, over whichever node; 0: there was none.", func() float64 {
+		gauge("frozen_organizations", "Organizations that reject writes because they are being moved.", func() float64 { return float64(n.fsm.View().FrozenCount()) }),
+		gauge("sessions", "Sessions in the ledger, including expired ones that have not been deleted yet.", func() float64 { return float64(n.fsm.View().SessionCount()) }),
+		gauge("last_backup_timestamp_seconds", "Start time of the last completed backup on any node, or 0 if there is none.", func() float64 {
 			return float64(n.fsm.View().Backup().At) / 1e6
 		}),
-		gauge("log_bytes", "Bytes of log that no snapshot covers.", func() float64 { return float64(n.storage.LogBytes()) }),
-		gauge("queue_commands", "Commands that the leader has taken on and not answered.", func() float64 { return float64(n.batcher.pending.Load()) }),
-		gauge("last_confirmed_seconds", "Age of the newest confirmation that the state reflects; over a year: never.", func() float64 { return n.reads.age().Seconds() }),
-		gauge("voters", "Members with a vote.", func() float64 { return float64(n.countServers(raft.Voter)) }),
-		gauge("nonvoters", "Members without a vote.", func() float64 { return float64(n.countServers(raft.Nonvoter)) }),
+		gauge("log_bytes", "Size in bytes of the log entries that are not covered by a snapshot.", func() float64 { return float64(n.storage.LogBytes()) }),
+		gauge("queue_commands", "Commands that the leader has accepted but not yet completed.", func() float64 { return float64(n.batcher.pending.Load()) }),
+		gauge("last_confirmed_seconds", "Time since a leader last confirmed this node's state. More than a year means never.", func() float64 { return n.reads.age().Seconds() }),
+		gauge("voters", "Number of voting nodes.", func() float64 { return float64(n.countServers(raft.Voter)) }),
+		gauge("nonvoters", "Number of non-voting nodes.", func() float64 { return float64(n.countServers(raft.Nonvoter)) }),
 		gauge("clock_offset_seconds", "How far the ledger's time is ahead of this node's clock.", func() float64 {
 			return n.ledgerClockOffset().Seconds()
 		}),

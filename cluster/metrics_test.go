@@ -27,6 +27,6 @@ func metricValue(t *testing.T, node *cluster.Node, name string) float64 {
 			return metric.GetCounter().GetValue() + metric.GetGauge().GetValue()
 		}
 	}
-	t.Fatalf("there is no metric %s", name)
+	t.Fatalf("metric %s not found", name)
 	return 0
 }

@@ -315,7 +315,7 @@ func (n *Node) warnOnClockSkew() {
 	if now-last < int64(clockWarningInterval) || !n.clockWarned.CompareAndSwap(last, now) {
 		return
 	}
-	n.logger.Warn("the clocks of this node and of the leader differ; sign-ins fail on a node whose clock is five minutes off",
+	n.logger.Warn("this node's clock differs from the leader's; sign-ins fail on a node whose clock is off by five minutes",
 		"offset", offset.Round(time.Millisecond))
 }
 
@@ -344,16 +344,18 @@ func (n *Node) onStall(op string, d time.Duration) {
 }
 
 func (n *Node) onDiskFailure(op string, err error) {
-	n.fail(ExitStalled, "the disk failed a write, and nobody knows what of it is there", "op", op, "error", err)
+	n.fail(ExitStalled, "the disk failed a write, and its contents are now unknown", "op", op, "error", err)
 }
 
-func (n *Node) onHalt(err error) { n.fail(ExitHalted, "the ledger cannot go on", "error", err) }
+func (n *Node) onHalt(err error) {
+	n.fail(ExitHalted, "the ledger cannot apply any more entries", "error", err)
+}
 
 // failStalled is like fail, but first logs the stacks of all goroutines to show what is blocked.
 func (n *Node) failStalled(reason string, args ...any) {
 	n.link.Fence()
 	stacks := make([]byte, 256<<10)
-	n.logger.Error("goroutines of the stalled node", "stacks", string(stacks[:runtime.Stack(stacks, true)]))
+	n.logger.Error("goroutine dump of the stalled node", "stacks", string(stacks[:runtime.Stack(stacks, true)]))
 	n.fail(ExitStalled, reason, args...)
 }
 
@@ -361,7 +363,7 @@ func (n *Node) failStalled(reason string, args ...any) {
 // from any goroutine, including Raft's, and does not return until Config.Exit does.
 func (n *Node) fail(code int, reason string, args ...any) {
 	n.link.Fence()
-	n.logger.Error("this node stops: "+reason, args...)
+	n.logger.Error("this node is stopping: "+reason, args...)
 	n.config.Exit(code)
 }
 

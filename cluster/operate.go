@@ -72,7 +72,7 @@ func (n *Node) runOnLeader(ctx context.Context, local func(context.Context) erro
 		}
 		maybeDone = maybeDone || status == statusUnknown
 		if waitErr := leader.waitBeforeRetry(ctx, n.stopped, &backoff); waitErr != nil {
-			return maybeDone, unavailableError(errors.Join(waitErr, err), "the region's leader could not do it in time")
+			return maybeDone, unavailableError(errors.Join(waitErr, err), "timed out waiting for the region's leader")
 		}
 	}
 }

@@ -112,7 +112,7 @@ func (s *session) handleChecksum(ctx context.Context, r *wire.Reader, w *wire.Wr
 		own := s.node.latestCheckpoint(subjectState)
 		sum, known = own.Sum, own.Index == theirs.Index
 	default:
-		return fmt.Errorf("subject %d is unknown to this release", requested)
+		return fmt.Errorf("subject %d is not supported by this release", requested)
 	}
 	w.Bool(known && !s.node.divergence.isExcluded()) // An excluded node counts as down.
 	w.Fixed(sum[:])

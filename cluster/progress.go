@@ -76,11 +76,11 @@ func (m *membership) checkProgress(ctx context.Context, server raft.Server) (p p
 	p, err := m.fetchProgress(ctx, peer.ParseAddress(server.Address))
 	switch {
 	case err != nil:
-		return p, "does not answer"
+		return p, "is unreachable"
 	case p.Divergence == directory.DivergenceExcluded:
 		return p, "is excluded"
 	case p.last+promoteLag < m.raft.LastIndex(), p.last < m.disputedAt():
-		return p, "does not keep up"
+		return p, "is lagging behind"
 	}
 	return p, ""
 }

@@ -66,7 +66,7 @@ func (n *Node) Propose(ctx context.Context, c command.Command) (command.Result, 
 	}
 	n.encodeRequest(r)
 	if len(r.encoded) > command.MaxCommandBytes {
-		return command.Result{}, directory.Errorf(directory.KindTooLarge, "", "the change takes %d bytes, more than %d", len(r.encoded), command.MaxCommandBytes)
+		return command.Result{}, directory.Errorf(directory.KindTooLarge, "", "the change is too large: %d bytes exceeds the limit of %d", len(r.encoded), command.MaxCommandBytes)
 	}
 	if err := n.awaitLevel(ctx, r.level); err != nil {
 		return command.Result{}, err
@@ -142,7 +142,7 @@ func (n *Node) proposeWithRetry(ctx context.Context, r *request) (command.Result
 			return command.Result{}, unavailableError(lastErr, "%s", errRemoved)
 		}
 		if err := leader.waitBeforeRetry(ctx, n.stopped, &backoff); err != nil {
-			return command.Result{}, unavailableError(lastErr, "the region could not take the write in time; try again")
+			return command.Result{}, unavailableError(lastErr, "the write timed out; try again")
 		}
 	}
 }
@@ -158,10 +158,10 @@ func (r *request) isDeadlineRejected(result command.Result) bool {
 func (n *Node) renewDeadline(ctx context.Context, r *request) error {
 	const maxRenewals = 2
 	if r.expirations++; r.maybeApplied || r.expirations > maxRenewals {
-		return unavailableError(nil, "the clocks of the region's nodes differ; it is not known whether the write was done")
+		return unavailableError(nil, "the outcome of the write is unknown because the clocks of the region's nodes differ")
 	}
 	if _, err := n.reads.confirm(ctx); err != nil { // A confirmation updates the clock offset.
-		return unavailableError(err, "the region could not take the write in time; try again")
+		return unavailableError(err, "the write timed out; try again")
 	}
 	n.encodeRequest(r)
 	return nil
@@ -173,7 +173,7 @@ func permanentError(err error) error {
 		return dirErr
 	}
 	if errors.Is(err, errBusy) || errors.Is(err, errLate) {
-		return unavailableError(err, "the region has more writes than it can take; come back later")
+		return unavailableError(err, "the region is receiving too many writes; try again later")
 	}
 	return nil
 }
@@ -234,7 +234,7 @@ func (n *Node) forward(ctx context.Context, leader *leader, r *request) (command
 	}
 	result := command.DecodeResult(resp)
 	if err := resp.Done(); err != nil {
-		return command.Result{}, fmt.Errorf("answer of the leader: %w", err)
+		return command.Result{}, fmt.Errorf("decode the leader's response: %w", err)
 	}
 	n.applied.forMember(leader.address.ID).advance(result.Seq)
 	return result, nil
@@ -255,7 +255,7 @@ func (n *Node) checkWritable() error {
 		return unavailableError(nil, "%s", errDisputed)
 	}
 	if err := n.storage.Healthy(); err != nil {
-		return fmt.Errorf("%w: it hands over, because its disk cannot take writes now: %w", errNotLeader, err)
+		return fmt.Errorf("%w: it is transferring leadership because its disk cannot accept writes: %w", errNotLeader, err)
 	}
 	return checkApplyLag(n.raft.CommitIndex(), n.fsm.Index(), n.leadership.barrierIndex.Load())
 }
@@ -265,7 +265,7 @@ func (n *Node) checkWritable() error {
 // index at this leader's election, count as applied.
 func checkApplyLag(commit, applied, barrierIndex uint64) error {
 	if reached := max(applied, barrierIndex); commit > reached+maxLag {
-		return unavailableError(nil, "the leader is %d entries behind with applying; come back later", commit-reached)
+		return unavailableError(nil, "the leader has a backlog of %d entries to apply; try again later", commit-reached)
 	}
 	return nil
 }

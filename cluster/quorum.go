@@ -35,7 +35,7 @@ func (q *quorumMonitor) check(ctx context.Context) {
 	case len(n.members.servers()) == 0 || n.members.isRemoved() || n.signedOff.Load() || n.divergence.isExcluded():
 		q.lostAt = time.Time{}
 	case !q.lostAt.IsZero() && age < unreachableAfter:
-		n.logger.Info("a majority of the voters answers again", "lost_for", time.Since(q.lostAt).Round(time.Millisecond))
+		n.logger.Info("a majority of the voters is reachable again", "lost_for", time.Since(q.lostAt).Round(time.Millisecond))
 		q.lostAt = time.Time{}
 	case !q.lostAt.IsZero():
 		q.probeVoters(ctx) // These calls let the link detect whether a certificate is the cause.
@@ -49,7 +49,7 @@ func (q *quorumMonitor) check(ctx context.Context) {
 		if cause := n.link.CertificateProblem(age); cause != nil {
 			attributes = append(attributes, "cause", cause)
 		}
-		n.logger.Error("the majority of the voters does not answer: the region takes no writes here until enough of them are back", attributes...)
+		n.logger.Error("a majority of the voters is unreachable; this node cannot accept writes until enough of them are back", attributes...)
 	}
 }
 

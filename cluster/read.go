@@ -50,7 +50,7 @@ func (n *Node) View(ctx context.Context, f state.Freshness) (*state.View, error)
 func (n *Node) confirmedView(ctx context.Context, seq uint64) (*state.View, error) {
 	round, err := n.reads.confirm(ctx)
 	if err != nil {
-		return nil, unavailableError(err, "this node could not confirm what it knows; try again")
+		return nil, unavailableError(err, "this node could not confirm that its data is current; try again")
 	}
 	if err := n.verifyChecksum(ctx, round.checkpoint); err != nil {
 		return nil, err
@@ -71,7 +71,7 @@ func (n *Node) viewAt(ctx context.Context, seq uint64) (*state.View, error) {
 	ctx, cancel := context.WithTimeout(ctx, n.config.Timing.ReadWait)
 	defer cancel()
 	if err := n.fsm.WaitSeq(ctx, seq); err != nil {
-		return nil, unavailableError(err, "this node is behind its region; try again")
+		return nil, unavailableError(err, "this node is lagging behind the leader; try again")
 	}
 	return n.fsm.View(), nil
 }
@@ -318,7 +318,7 @@ func (r *readConfirmer) fetchReadIndex(ctx context.Context, from *leader) (readI
 }
 
 // errNewerTerm means that a voter is no longer in the leader's term.
-var errNewerTerm = errors.New("a voter is in another term than the leader")
+var errNewerTerm = errors.New("a voter's term differs from the leader's")
 
 // verifyQuorum returns nil once a majority of the voters has been seen in the leader's term. The leader's response and
 // this node's own term both count, so in a cluster of three voters, a follower needs no further calls.
@@ -342,7 +342,7 @@ func (r *readConfirmer) verifyQuorum(ctx context.Context, from *leader, index re
 		return nil
 	}
 	if need > len(others) {
-		return fmt.Errorf("%d voters cannot be asked", need)
+		return fmt.Errorf("%d more voters are needed to confirm the read", need)
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

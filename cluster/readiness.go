@@ -35,7 +35,7 @@ func (n *Node) trackReadiness(ctx context.Context) {
 		}
 	}
 	if !n.awaitSupportedLevel(ctx) && ctx.Err() == nil {
-		n.logger.Warn("the level has not risen, although all members support a higher one; this node no longer waits for it")
+		n.logger.Warn("timed out waiting for the level to be raised, although all nodes support a higher one")
 	}
 	n.readiness.levelSettled.Store(true)
 	for {

@@ -59,10 +59,10 @@ func (m *membership) checkNotRemoved(from peer.Address) error {
 	r.logged[name] = removedAt
 	r.mu.Unlock()
 	if !logged {
-		m.logger.Warn("refused a node that was removed from the region; to let it join again: domicile member allow "+name,
+		m.logger.Warn("rejected a node that was removed from the region; to let it join again, run domicile member allow "+name,
 			"member", name, "address", from.Host, "removed", at)
 	}
-	return unavailableError(nil, "%s was removed from the region at %s; an operator can let it join again: domicile member allow %s",
+	return unavailableError(nil, "%s was removed from the region at %s; to let it join again, run domicile member allow %s",
 		name, at.Format(time.RFC3339), name)
 }
 
@@ -108,9 +108,9 @@ func (m *membership) advanceRemoval(ctx context.Context) bool {
 			continue
 		}
 		if err := m.removeServer(ctx, server); err != nil {
-			m.logger.Warn("a removed member could not be taken out yet", "member", peer.NodeName(server.ID), "error", err)
+			m.logger.Warn("failed to delete a removed node from the Raft configuration; will retry", "member", peer.NodeName(server.ID), "error", err)
 		} else {
-			m.logger.Info("a removed member has left", "member", peer.NodeName(server.ID))
+			m.logger.Info("a removed node has left the cluster", "member", peer.NodeName(server.ID))
 		}
 		return true
 	}

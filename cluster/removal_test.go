@@ -36,7 +36,7 @@ func TestRemove_blocksRejoinUntilAllowed(t *testing.T) {
 	c.Wipe(lost)
 	c.Start(lost)
 	c.WaitReady()
-	clustertest.Eventually(t, "who lost its disk has a vote again", voters(3), nil)
+	clustertest.Eventually(t, "the wiped node is a voter again", voters(3), nil)
 
 	removed := c.Followers()[0]
 	if err := c.Node(removed).Remove(t.Context(), c.Name(removed), "operator"); err != nil {
@@ -72,14 +72,14 @@ func TestRemove_blocksRejoinUntilAllowed(t *testing.T) {
 	checkStaysRemoved("after restarts")
 	rejections := lines.find("refused a node that was removed", "domicile member allow "+c.Name(removed))
 	if len(rejections) < 1 || len(rejections) > 4 { // two nodes, each before and after its restart
-		t.Errorf("%d lines about the refusal: %q", len(rejections), rejections)
+		t.Errorf("%d log lines about the rejection: %q", len(rejections), rejections)
 	}
 	if logged := lines.find("not a member yet", "domicile member allow "+c.Name(removed)); len(logged) == 0 {
-		t.Error("the removed node's own log does not say how it may join")
+		t.Error("the removed node's log does not explain how to rejoin")
 	}
 
 	propose(t, c.Node(c.Leader()), command.Command{Actor: "operator", Payload: &command.AllowNode{Name: c.Name(removed)}})
-	clustertest.Eventually(t, "who was let in again has a vote", voters(3), nil)
+	clustertest.Eventually(t, "the allowed node is a voter again", voters(3), nil)
 	c.WaitReady()
 }
 
@@ -173,7 +173,7 @@ func (l *shrinkingLoad) run(t *testing.T, node string, request func() error) {
 	err := request()
 	took := time.Since(start)
 	if err != nil {
-		t.Errorf("%s answers after %s: %s (%s)", node, took, err, directory.KindOf(err))
+		t.Errorf("request to %s failed after %s: %s (%s)", node, took, err, directory.KindOf(err))
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -204,10 +204,10 @@ func TestRemove_nodeRejectsRequestsImmediately(t *testing.T) {
 	_, localErr := c.Node(removed).View(t.Context(), state.Local())
 	for _, err := range []error{writeErr, readErr, localErr} {
 		if directory.KindOf(err) != directory.KindUnavailable || !strings.Contains(err.Error(), "removed") {
-			t.Errorf("the removed node answers %v", err)
+			t.Errorf("the removed node returned %v", err)
 		}
 	}
 	if took := time.Since(start); took > time.Second {
-		t.Errorf("it took %s", took)
+		t.Errorf("the requests took %s", took)
 	}
 }

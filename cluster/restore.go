@@ -78,7 +78,7 @@ func (c Config) withQuietMode(view *state.View) *state.View {
 // reject it.
 func (c Config) checkNotRemoved(view *state.View) error {
 	if name := c.Credentials.Identity().Node; view.IsNodeRemoved(name) {
-		return fmt.Errorf("%s was removed from the region: restore with the certificate of another node, or of a new one", name)
+		return fmt.Errorf("%s was removed from the region; restore with the certificate of another node or of a new node", name)
 	}
 	return nil
 }
@@ -95,7 +95,7 @@ func (c Config) checkEmpty() error {
 	}
 	for _, entry := range entries {
 		if entry.Name() != "lost+found" {
-			return fmt.Errorf("the data directory %s is not empty (%s): stop the node; if it holds data, move what is in it aside", c.DataDir, entry.Name())
+			return fmt.Errorf("the data directory %s is not empty (%s); stop the node, and move any data out of the directory", c.DataDir, entry.Name())
 		}
 	}
 	return nil
@@ -104,10 +104,10 @@ func (c Config) checkEmpty() error {
 // checkFounder returns an error if restoring on this node could result in two clusters.
 func (c Config) checkFounder(ctx context.Context) error {
 	if c.Advertise == "" {
-		return errors.New("no address to advertise is given")
+		return errors.New("an advertise address is required")
 	}
 	if len(c.Seeds) > 0 && !slices.Contains(c.Seeds, c.Advertise) {
-		return fmt.Errorf("%s is not among its seeds: the others, empty, could found a cluster without asking it; restore on one of the seeds, or add this node to the seeds of all", c.Advertise)
+		return fmt.Errorf("%s is not among its seeds, so the other, empty nodes could bootstrap a cluster without it; restore on one of the seeds, or add this node to the seeds of every node", c.Advertise)
 	}
 	return c.checkSeedsLost(ctx)
 }
@@ -116,7 +116,7 @@ func (c Config) checkFounder(ctx context.Context) error {
 func (c Config) checkSeedsLost(ctx context.Context) error {
 	listener, err := c.Bind(ctx, c.Listen)
 	if err != nil {
-		return fmt.Errorf("take the peer address, which this node must not be using now: %w", err)
+		return fmt.Errorf("listen on the peer address (the node must be stopped): %w", err)
 	}
 	self := peer.Address{ID: peer.NewServerID(c.Credentials.Identity().Node, seal.NewID()), Host: c.Advertise}
 	link := peer.NewLink(peer.Config{
@@ -130,7 +130,7 @@ func (c Config) checkSeedsLost(ctx context.Context) error {
 			continue
 		}
 		if hello, err := m.hello(ctx, seed); err == nil && hello.members > 0 {
-			return fmt.Errorf("%s at %s runs and holds data of this region: let this node join it, or stop it and empty its data directory", peer.NodeName(hello.self.ID), seed)
+			return fmt.Errorf("%s at %s is running and holds data of this region; let this node join it, or stop it and empty its data directory", peer.NodeName(hello.self.ID), seed)
 		}
 	}
 	return ctx.Err()
@@ -157,7 +157,7 @@ func (c Config) initUnusedDisk(disk *storage.Storage, writeLedger func(io.Writer
 		return storage.NodeFile{}, err
 	}
 	if next > 1 {
-		return storage.NodeFile{}, fmt.Errorf("the data directory %s has received data meanwhile: stop the node", c.DataDir)
+		return storage.NodeFile{}, fmt.Errorf("the data directory %s received data during the restore; stop the node", c.DataDir)
 	}
 	if err := storage.SuspendNodeFile(c.DataDir); err != nil {
 		return storage.NodeFile{}, err

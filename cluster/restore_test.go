@@ -57,12 +57,12 @@ func TestRestore_recoversTheRegion(t *testing.T) {
 	}
 	for _, i := range []int{0, 2} {
 		if members := c.Node(i).Members(); len(members) != 0 {
-			t.Errorf("node %d founded a cluster beside the restored one: %v", i, members)
+			t.Errorf("node %d bootstrapped a second cluster: %v", i, members)
 		}
 	}
 	c.Start(1)
 	c.WaitReady()
-	clustertest.Eventually(t, "all three have a vote", func() bool {
+	clustertest.Eventually(t, "all three nodes are voters", func() bool {
 		voters := 0
 		for _, member := range c.Node(1).Members() {
 			if member.Voter {
@@ -121,7 +121,7 @@ func TestRestore_rejectsUnsafeOrInvalidInput(t *testing.T) {
 	wantError := func(t *testing.T, config cluster.Config, backup []byte, want string) {
 		t.Helper()
 		if _, err := cluster.Restore(t.Context(), config, bytes.NewReader(backup)); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("answered %v, want %q", err, want)
+			t.Errorf("Restore() = %v, want %q", err, want)
 		}
 	}
 	newDirConfig := func() cluster.Config {
@@ -148,7 +148,7 @@ func TestRestore_rejectsUnsafeOrInvalidInput(t *testing.T) {
 	config = newDirConfig()
 	wantError(t, config, nil, "cut")
 	if _, err := os.Stat(config.DataDir); !os.IsNotExist(err) {
-		t.Error("a refused restore left a directory")
+		t.Error("a rejected restore left a directory behind")
 	}
 
 	other := clustertest.New(t, 1, clustertest.Options{Region: "eu"})
@@ -181,7 +181,7 @@ func TestRestore_interruptedDirectoryIsRejected(t *testing.T) {
 		t.Errorf("start: %v", err)
 	}
 	if _, err := cluster.Restore(t.Context(), config, bytes.NewReader(backup)); err == nil {
-		t.Error("restored over what is there")
+		t.Error("the restore overwrote existing data")
 	}
 }
 
@@ -195,12 +195,12 @@ func TestRemove_keepsAMajority(t *testing.T) {
 	for _, via := range []int{leader, healthy} {
 		for _, leaving := range []int{leader, healthy} {
 			if err := c.Node(via).Remove(t.Context(), c.Name(leaving), "operator"); directory.KindOf(err) != directory.KindConflict {
-				t.Errorf("%s asked to remove %s with %s down: %v", c.Name(via), c.Name(leaving), c.Name(dead), err)
+				t.Errorf("request on %s to remove %s while %s is down: %v", c.Name(via), c.Name(leaving), c.Name(dead), err)
 			}
 		}
 	}
 	if err := c.Node(healthy).Remove(t.Context(), "nobody", "operator"); directory.KindOf(err) != directory.KindNotFound {
-		t.Errorf("removed nobody: %v", err)
+		t.Errorf("removing an unknown node: %v", err)
 	}
 	if err := c.Node(healthy).Remove(t.Context(), c.Name(dead), "operator"); err != nil {
 		t.Fatalf("remove the dead node: %v", err)
@@ -209,10 +209,10 @@ func TestRemove_keepsAMajority(t *testing.T) {
 		t.Fatalf("remove one of two: %v", err)
 	}
 	if err := c.Node(leader).Remove(t.Context(), c.Name(leader), "operator"); directory.KindOf(err) != directory.KindConflict {
-		t.Errorf("removed the only voter: %v", err)
+		t.Errorf("removing the only voter: %v", err)
 	}
 	if err := c.Node(leader).HandOver(t.Context(), ""); directory.KindOf(err) != directory.KindConflict {
-		t.Errorf("handed over to nobody: %v", err)
+		t.Errorf("transferring leadership without another voter: %v", err)
 	}
 	propose(t, c.Node(leader), clustertest.CreateOrganization(1))
 }
@@ -242,6 +242,6 @@ func TestVerifyBackup_returnsSummary(t *testing.T) {
 		t.Errorf("summary %+v", summary)
 	}
 	if _, err := storage.VerifyBackup(bytes.NewReader(backup), seal.GenerateKeyring()); err == nil {
-		t.Error("opened with other keys")
+		t.Error("the backup was decrypted with the wrong key ring")
 	}
 }

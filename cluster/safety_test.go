@@ -102,7 +102,7 @@ func TestRead_cutOffNodeRefusesLocalViews(t *testing.T) {
 	follower := c.Followers()[0]
 	c.Network.Isolate(follower)
 	if _, err := c.Node(follower).View(t.Context(), state.Local()); err != nil {
-		t.Errorf("local view right after the cut: %v", err)
+		t.Errorf("local view right after the partition: %v", err)
 	}
 	clustertest.Eventually(t, "local views are refused", func() bool {
 		_, err := c.Node(follower).View(t.Context(), state.Local())
@@ -114,7 +114,7 @@ func TestRead_cutOffNodeRefusesLocalViews(t *testing.T) {
 	c.Network.Heal()
 	c.WaitReady()
 	if _, err := c.Node(follower).View(t.Context(), state.Local()); err != nil {
-		t.Errorf("local view after the cut has healed: %v", err)
+		t.Errorf("local view after the partition has healed: %v", err)
 	}
 }
 
@@ -148,7 +148,7 @@ func TestPropose_toleratesSkewedClocks(t *testing.T) {
 		c.WaitReady()
 	}
 	if done < 12 {
-		t.Errorf("only %d of 18 writes were done", done)
+		t.Errorf("only %d of 18 writes succeeded", done)
 	}
 }
 
@@ -167,7 +167,7 @@ func TestPropose_cancellationDoesNotStopTheWrite(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if _, err := c.Node(c.Followers()[0]).Propose(ctx, clustertest.CreateOrganization(1)); err != nil {
-		t.Errorf("write of a client that has hung up: %v", err)
+		t.Errorf("write with a canceled context: %v", err)
 	}
 }
 
@@ -191,7 +191,7 @@ func TestRestart_fromSnapshotAndCompactedLog(t *testing.T) {
 	c.Start(absent) // The node is too far behind for the log, so it receives a snapshot.
 	c.WaitReady()
 	if !hasOrganization(t, c.Node(absent), 119) {
-		t.Error("the node that was away did not catch up")
+		t.Error("the stopped node did not catch up")
 	}
 	c.WaitSameDigests()
 	for _, i := range c.Running() { // Restart all nodes at once from their disks.
@@ -238,7 +238,7 @@ func TestSnapshot_frequencyDependsOnCost(t *testing.T) {
 		}
 	}
 	if taken > 2 { // Allow one snapshot for the earlier backlog, and possibly one more.
-		t.Errorf("five organizations beside 200 led to %d snapshots", taken)
+		t.Errorf("adding five organizations to 200 caused %d snapshots", taken)
 	}
 }
 
@@ -250,7 +250,7 @@ func TestMembership_joinPromoteWipeRemove(t *testing.T) {
 	joined := c.Add()
 	voters := func(want int) {
 		t.Helper()
-		clustertest.Eventually(t, "the vote is given", func() bool {
+		clustertest.Eventually(t, "the number of voters is as expected", func() bool {
 			n := 0
 			for _, member := range c.Node(0).Members() {
 				if member.Voter {
@@ -284,7 +284,7 @@ func TestMembership_joinPromoteWipeRemove(t *testing.T) {
 	}
 	voters(3)
 	if err := c.Node(0).Remove(t.Context(), "nobody", "operator"); err == nil {
-		t.Error("removed a member that never was")
+		t.Error("removing an unknown node succeeded")
 	}
 	propose(t, c.Node(0), clustertest.CreateOrganization(2))
 }
@@ -299,12 +299,12 @@ func TestReadIndex_waitsForLeaderToApplyCommits(t *testing.T) {
 	short, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
 	if err := c.Node(0).ReadIndexFromEmptyState(short, func() bool { return true }); err == nil {
-		t.Error("the leader answered from a state that lacks what is committed")
+		t.Error("the leader returned a read index from a state that lacks committed entries")
 	}
 	checks := 0
 	hasPending := func() bool { checks++; return checks < 3 }
 	if err := c.Node(0).ReadIndexFromEmptyState(t.Context(), hasPending); err != nil || checks != 3 {
-		t.Errorf("with nothing under way any more: %v after %d looks", err, checks)
+		t.Errorf("with no pending commands: %v after %d checks", err, checks)
 	}
 }
 
@@ -324,7 +324,7 @@ func TestSurvey_reportsDownNodes(t *testing.T) {
 		return states
 	}
 	c.Stop(down)
-	clustertest.Eventually(t, "the survey shows who is down", func() bool {
+	clustertest.Eventually(t, "the survey reports the stopped node as down", func() bool {
 		found := states()
 		return found[c.Name(down)] == directory.MemberDown && found[c.Name(leader)] == directory.MemberUp &&
 			found[c.Name(3-leader-down)] == directory.MemberUp
@@ -335,7 +335,7 @@ func TestSurvey_reportsDownNodes(t *testing.T) {
 	if err := c.Node(leader).Remove(t.Context(), c.Name(removed), "operator"); err != nil {
 		t.Fatalf("remove: %v", err)
 	}
-	clustertest.Eventually(t, "the removed node says so", func() bool {
+	clustertest.Eventually(t, "the removed node is not ready", func() bool {
 		err := c.Node(removed).Ready()
 		return err != nil && (strings.Contains(err.Error(), "removed") || strings.Contains(err.Error(), "nothing confirmed"))
 	}, func() any { return c.Node(removed).Ready() })
@@ -387,7 +387,7 @@ func TestRegion_foreignDataDirectoryIsRefused(t *testing.T) {
 	config := us.Config(0)
 	config.DataDir = eu.DataDir(0)
 	if _, err := cluster.Start(t.Context(), config); err == nil || !strings.Contains(err.Error(), `region "eu"`) {
-		t.Errorf("start on another region's data: %v, want a refusal that names the region", err)
+		t.Errorf("start on another region's data: %v, want an error that names the region", err)
 	}
 }
 

@@ -132,7 +132,7 @@ func (s *session) handleFast(f peer.Frame) bool {
 func (s *session) handleSlow(ctx context.Context, f peer.Frame) {
 	w := wire.NewWriter([]byte{byte(statusOK)})
 	handler, ok := slowHandlers[f.Kind]
-	err := fmt.Errorf("call %d is unknown to this release", f.Kind)
+	err := fmt.Errorf("call %d is not supported by this release", f.Kind)
 	if ok {
 		err = handler(s, ctx, wire.NewReader(string(f.Body)), w)
 	}

@@ -25,7 +25,7 @@ func (n *Node) Shutdown(ctx context.Context) error {
 	empty := n.proposals.close()
 	if ctx.Err() == nil && !n.divergence.isExcluded() {
 		if err := n.TransferLeadership(ctx); err != nil {
-			n.logger.Warn("nobody took over leadership", "error", err)
+			n.logger.Warn("failed to transfer leadership before shutdown", "error", err)
 		}
 		drain, cancel := context.WithTimeout(ctx, n.config.Timing.Drain)
 		select {

@@ -86,7 +86,7 @@ func (w *world) mustRecordKeep(reader, kept *machine) {
 	if !slices.ContainsFunc(slices.Collect(reader.node().FSM().View().RegionAudit()), func(row *directory.AuditRow) bool {
 		return row.Event == "member.kept" && row.Subject == kept.name && row.Actor == "operator"
 	}) {
-		w.t.Error("the audit log does not have the choice")
+		w.t.Error("the audit log does not record which node was kept")
 	}
 }
 
@@ -97,7 +97,7 @@ func (w *world) replace(machines ...*machine) {
 		w.wipe(m)
 		w.revive(m)
 	}
-	w.await("all nodes vote", 30*time.Second, func() bool { return areAllVoters(w) })
+	w.await("all nodes are voters", 30*time.Second, func() bool { return areAllVoters(w) })
 }
 
 func (w *world) restart(machines ...*machine) {
@@ -144,10 +144,10 @@ func TestDivergence_divergedNodeServesNoConfirmedRead(t *testing.T) {
 		_, diverged, _ := w.startThreeNodes()
 		w.forkLog([]*machine{diverged})
 		if w.read(diverged) {
-			w.t.Error("the node that differs served a confirmed read")
+			w.t.Error("the diverged node served a confirmed read")
 		}
 		if _, err := diverged.node().View(context.Background(), state.Local()); err == nil {
-			w.t.Error("it serves local views after it has noticed")
+			w.t.Error("the node served a local view after it detected the divergence")
 		}
 	})
 }
@@ -215,7 +215,7 @@ func TestDivergence_installedSnapshotHasACheckpoint(t *testing.T) {
 		}
 		must(leader.node().Raft().Snapshot().Error())
 		w.revive(lagging)
-		w.await("it serves a read", 15*time.Second, func() bool { return w.read(lagging) })
+		w.await("the lagging node serves a read", 15*time.Second, func() bool { return w.read(lagging) })
 		if n := lagging.node(); n.FSM().Restores() != 1 || n.Checkpoint() != leader.node().Checkpoint() {
 			w.t.Errorf("%d snapshots installed; checkpoint %v, want %v", n.FSM().Restores(), n.Checkpoint(), leader.node().Checkpoint())
 		}
@@ -233,7 +233,7 @@ func TestDivergence_withoutAMajorityStopsWritesUntilTheOperatorDecides(t *testin
 			w.t.Errorf("a write during the dispute: %v", err)
 		}
 		if !w.read(leader) || w.read(diverged) {
-			w.t.Error("reads must go on at the leader, and only there")
+			w.t.Error("only the leader should still serve reads")
 		}
 
 		joiner := w.addMachine()
@@ -446,7 +446,7 @@ func TestDivergence_differentStatesWithoutAMajorityKeepServing(t *testing.T) {
 			w.t.Errorf("Keep while a voter cannot be compared: %v", err)
 		}
 		w.revive(third)
-		w.await("it has caught up", 5*time.Second, func() bool { return w.read(third) })
+		w.await("the restarted node has caught up", 5*time.Second, func() bool { return w.read(third) })
 		w.forkState(third, 2)
 		w.awaitDivergence(30*time.Second, directory.DivergenceMismatched, third)
 
@@ -468,7 +468,7 @@ func TestDivergence_fullComparisonRequiresSameRelease(t *testing.T) {
 		w.kill(other)
 		other.release = "v99"
 		w.revive(other)
-		w.await("it has caught up", 5*time.Second, func() bool { return w.read(other) })
+		w.await("the restarted node has caught up", 5*time.Second, func() bool { return w.read(other) })
 		w.forkState(other, 1)
 		last := leader.node().Raft().LastIndex()
 		time.Sleep(25 * time.Second)

@@ -114,7 +114,7 @@ func (v *invariants) checkDisk(p *process) {
 	before := v.disks[p.machine]
 	v.disks[p.machine] = now
 	if now.term < before.term {
-		v.reportViolationLocked("the term of %s fell from %d to %d", p.machine.name, before.term, now.term)
+		v.reportViolationLocked("the term of %s decreased from %d to %d", p.machine.name, before.term, now.term)
 	}
 	if before.voteTerm == now.term && before.candidate != "" && before.candidate != now.candidate {
 		v.reportViolationLocked("the disk of %s had votes for %s and %s in term %d", p.machine.name, before.candidate, now.candidate, now.term)

@@ -49,7 +49,7 @@ func TestSimulation_replacedLeaderStoresNoLateWrite(t *testing.T) {
 		time.Sleep(10 * time.Millisecond)
 		w.elect(successor)
 		if !w.write(successor) {
-			w.t.Fatal("the successor takes no write")
+			w.t.Fatal("the write on the new leader failed")
 		}
 		time.Sleep(100 * time.Millisecond)
 		if old.node().Raft().State() != raft.Leader {
@@ -124,7 +124,7 @@ func TestSimulation_candidateGrantsNoPreVote(t *testing.T) {
 			return transport.(raft.WithPreVote).RequestPreVote("", to, request, &response) == nil && response.Granted
 		}
 		if grants() {
-			w.t.Error("the candidate supports its rival")
+			w.t.Error("the candidate granted a pre-vote to its rival")
 		}
 		w.await("the candidate grants a pre-vote", 3*time.Second, grants)
 	})
@@ -151,7 +151,7 @@ func TestSimulation_interruptedTransferDoesNotStopTheRegion(t *testing.T) {
 		w.elect(first)
 		w.mustServe(10*time.Second, lagging, third)
 		if first.exits.Load() != 1 {
-			w.t.Error("the transfer was not stuck: this test needs another order, or raft is fixed")
+			w.t.Error("the transfer was not stuck: either this test needs a different sequence of events, or raft has been fixed")
 		}
 		w.mustAgree()
 	})
@@ -299,7 +299,7 @@ func TestSimulation_nonvoterIsNeverElected(t *testing.T) {
 		time.Sleep(time.Second)
 		learner.node().Campaign()
 		if eventually(3*time.Second, func() bool { return w.leader() == learner }) {
-			w.t.Error("the node without a vote leads")
+			w.t.Error("a non-voter became the leader")
 		}
 		w.mustServe(5*time.Second, w.all()...)
 	})
@@ -348,7 +348,7 @@ func TestSimulation_voterElectsACandidateThatItDoesNotKnow(t *testing.T) {
 		w.kill(absent)
 		added := w.addMachine()
 		w.start(added)
-		w.await("the new node votes", 10*time.Second, func() bool { return countVoters(second) == 4 && countVoters(added) == 4 })
+		w.await("the new node is a voter", 10*time.Second, func() bool { return countVoters(second) == 4 && countVoters(added) == 4 })
 		w.mustServe(time.Second, second, added)
 
 		w.faults.add(dropEntries(func(m message) bool { return m.from == leader.name && m.to == second.name }))

@@ -131,7 +131,7 @@ var faultKinds = []faultKind{
 			return 0
 		}})
 	}},
-	{"late requests, punctual heartbeats", func(w *world, victim *machine, d time.Duration) {
+	{"delayed requests, timely heartbeats", func(w *world, victim *machine, d time.Duration) {
 		end := time.Now().Add(d)
 		w.faults.addFor(d, fault{request: func(m message, send func() error) error {
 			if (m.from == victim.name || m.to == victim.name) && !m.isHeartbeat() {

@@ -233,7 +233,7 @@ func (w *world) start(m *machine) {
 	w.logger.Info("SIM start", "node", m.name)
 	n, err := cluster.StartSimulated(config, settings, m.release, func(inner raftfix.Network) raftfix.Network { return simTransport{inner, w, p} })
 	if err != nil {
-		w.reportViolation("%s does not start: %v", m.name, err)
+		w.reportViolation("%s failed to start: %v", m.name, err)
 		m.process.Store(nil)
 		return
 	}
@@ -253,7 +253,7 @@ func (w *world) crash(p *process) {
 		ctx, cancel := context.WithCancel(context.Background())
 		cancel()
 		if err := n.Shutdown(ctx); err != nil {
-			w.reportViolation("%s does not stop: %v", p.machine.name, err)
+			w.reportViolation("%s failed to stop: %v", p.machine.name, err)
 		}
 		p.machine.process.Store(nil)
 		time.Sleep(w.between(10*time.Millisecond, 2*time.Second))
@@ -313,7 +313,7 @@ func eventually(limit time.Duration, condition func() bool) bool {
 func (w *world) await(what string, limit time.Duration, condition func() bool) {
 	w.t.Helper()
 	if !eventually(limit, condition) {
-		w.t.Fatalf("not within %s: %s\n%s", limit, what, w.describe())
+		w.t.Fatalf("timed out after %s waiting until %s\n%s", limit, what, w.describe())
 	}
 }
 

@@ -223,7 +223,7 @@ func (n *Node) checkRecentlyConfirmed() error {
 	case age > neverConfirmed:
 		err = errNotCaughtUp
 	case age > min(maxReadyAge, n.config.Timing.Cutoff):
-		err = fmt.Errorf("nothing confirmed by a leader for %s", age.Round(100*time.Millisecond))
+		err = fmt.Errorf("no confirmation from a leader for %s", age.Round(100*time.Millisecond))
 	default:
 		return nil
 	}
@@ -245,7 +245,7 @@ func (n *Node) DiskWarning() error {
 // hangs. A missing leader or a slow snapshot restore is not an error.
 func (n *Node) Live() error {
 	if elapsed := n.monitor.sinceLastResponse(); elapsed > maxLoopStall && n.installing.count.Load() == 0 {
-		return fmt.Errorf("raft has not answered for %s", elapsed.Round(time.Second))
+		return fmt.Errorf("raft has not responded for %s", elapsed.Round(time.Second))
 	}
 	if err := n.storage.Healthy(); errors.Is(err, storage.ErrStalled) {
 		return err

@@ -72,7 +72,7 @@ func wantNoExit(t *testing.T, c *clustertest.Cluster, node int) {
 	t.Helper()
 	select {
 	case code := <-c.Exits(node):
-		t.Errorf("node %d ended its process with %d", node, code)
+		t.Errorf("node %d exited with status %d", node, code)
 	default:
 	}
 }
@@ -88,7 +88,7 @@ func TestHandOver_skipsHungVoter(t *testing.T) {
 	if err := c.Node(leader).TransferLeadership(t.Context()); err != nil {
 		t.Errorf("hand over to any voter: %v", err)
 	}
-	clustertest.Eventually(t, "the other one leads", func() bool { return c.Node(leader).Status().Leader == c.Name(other) }, nil)
+	clustertest.Eventually(t, "the healthy voter is the leader", func() bool { return c.Node(leader).Status().Leader == c.Name(other) }, nil)
 	propose(t, c.Node(leader), clustertest.CreateOrganization(1))
 	wantNoExit(t, c, leader)
 }
@@ -104,7 +104,7 @@ func TestHandOver_recoversIfSuccessorHangs(t *testing.T) {
 	}
 	propose(t, c.Node(leader), clustertest.CreateOrganization(1))
 	if took := time.Since(start); took > 4*time.Second {
-		t.Errorf("the next write passed after %s", took)
+		t.Errorf("the next write completed after %s", took)
 	}
 	wantNoExit(t, c, leader)
 }
@@ -119,11 +119,11 @@ func TestHandOver_transfersToNamedNode(t *testing.T) {
 			t.Fatalf("to %s: %v", c.Name(to), err)
 		}
 		if got := c.Node(via).Status().Leader; got != c.Name(to) {
-			t.Errorf("%s leads, not %s", got, c.Name(to))
+			t.Errorf("the leader is %s, want %s", got, c.Name(to))
 		}
 	}
 	if err := c.Node(via).HandOver(t.Context(), "nobody"); directory.KindOf(err) != directory.KindNotFound {
-		t.Errorf("to nobody: %v, want not found", err)
+		t.Errorf("transfer to an unknown node: %v, want not found", err)
 	}
 }
 
@@ -134,11 +134,11 @@ func TestMembership_survivesAddressChanges(t *testing.T) {
 		move  []int
 		seeds func(node int, old, now []string) []string // after the move
 	}{
-		"all at once":               {3, []int{0, 1, 2}, func(_ int, _, now []string) []string { return now }},
-		"all, one with old seeds":   {3, []int{0, 1, 2}, func(node int, old, now []string) []string { return [][]string{old, now, now}[node] }},
-		"one, with old seeds":       {3, []int{2}, func(_ int, old, _ []string) []string { return old }},
-		"one, with seeds gone":      {3, []int{2}, func(int, []string, []string) []string { return []string{"127.0.0.1:9"} }},
-		"all of five, and one seed": {5, []int{0, 1, 2, 3, 4}, func(_ int, _, now []string) []string { return now[:1] }},
+		"all at once":                 {3, []int{0, 1, 2}, func(_ int, _, now []string) []string { return now }},
+		"all, one with old seeds":     {3, []int{0, 1, 2}, func(node int, old, now []string) []string { return [][]string{old, now, now}[node] }},
+		"one, with old seeds":         {3, []int{2}, func(_ int, old, _ []string) []string { return old }},
+		"one, with unreachable seeds": {3, []int{2}, func(int, []string, []string) []string { return []string{"127.0.0.1:9"} }},
+		"all of five, and one seed":   {5, []int{0, 1, 2, 3, 4}, func(_ int, _, now []string) []string { return now[:1] }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var old []string
@@ -192,16 +192,16 @@ func TestMembership_joiningNodeIsNotReportedAsRemoved(t *testing.T) {
 		joiner := c.Add()
 		for c.Node(joiner).Ready() != nil {
 			if status := c.Node(joiner).Status(); status.Removed {
-				t.Fatal("a node that joins says that it was removed")
+				t.Fatal("a joining node reports that it was removed")
 			}
 			time.Sleep(100 * time.Microsecond)
 		}
 	}
 	if found := lines.find("removed from the region"); len(found) > 0 {
-		t.Errorf("a node that joins was told to delete its data: %q", found)
+		t.Errorf("a joining node logged advice to delete its data: %q", found)
 	}
 	// A node that really was removed does not rejoin, even after a restart.
-	clustertest.Eventually(t, "the last one has a vote", func() bool {
+	clustertest.Eventually(t, "the last node is a voter", func() bool {
 		return !slices.ContainsFunc(c.Node(3).Members(), func(m directory.Member) bool { return !m.Voter })
 	}, nil)
 	if err := c.Node(0).Remove(t.Context(), c.Name(3), "operator"); err != nil {
@@ -212,7 +212,7 @@ func TestMembership_joiningNodeIsNotReportedAsRemoved(t *testing.T) {
 	c.Start(3)
 	for until := time.Now().Add(time.Second); time.Now().Before(until); time.Sleep(10 * time.Millisecond) {
 		if members := c.Node(0).Members(); len(members) != 3 || c.Node(3).Ready() == nil {
-			t.Fatalf("the removed node came back: %+v", members)
+			t.Fatalf("the removed node rejoined: %+v", members)
 		}
 	}
 }
@@ -223,22 +223,22 @@ func TestLiveness_logsEachChangeOnce(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{Configure: lines.configure})
 	c.WaitReady()
 	leader, down := c.Leader(), c.Followers()[0]
-	clustertest.Eventually(t, "the log says that the level is raised", func() bool {
+	clustertest.Eventually(t, "the level raise is logged", func() bool {
 		return len(lines.find("raised the region's level", fmt.Sprint("level=", command.MaxLevel))) > 0
 	}, nil)
 	before := len(lines.find())
 	c.Kill(down)
-	clustertest.Eventually(t, "the log says that a member is gone", func() bool { return len(lines.find("does not answer")) > 0 }, nil)
+	clustertest.Eventually(t, "the node is logged as unreachable", func() bool { return len(lines.find("is unreachable")) > 0 }, nil)
 	time.Sleep(2 * time.Second) // Nothing else may be logged during this time.
 	if logged := lines.find()[before:]; len(logged) != 1 || !strings.Contains(logged[0], "member="+c.Name(down)+" since=") {
 		t.Errorf("%d lines about one dead member:\n%s", len(logged), strings.Join(logged, "\n"))
 	}
 	c.Start(down)
-	clustertest.Eventually(t, "the log says that it is back", func() bool { return len(lines.find("answers again", "member="+c.Name(down))) == 1 }, nil)
+	clustertest.Eventually(t, "the node is logged as reachable again", func() bool { return len(lines.find("answers again", "member="+c.Name(down))) == 1 }, nil)
 	// The serve command adds the node's own name to every line under the key "node", so a second such key would hide
 	// it.
 	if found := lines.find(" node="); len(found) > 0 {
-		t.Errorf("lines with a second key node: %q", found)
+		t.Errorf("log lines with a duplicate node key: %q", found)
 	}
 	wantNoExit(t, c, leader)
 }
@@ -268,7 +268,7 @@ func TestFailover_worksWhileDNSIsDown(t *testing.T) {
 	start := time.Now()
 	propose(t, c.Node(survivor), clustertest.CreateOrganization(2))
 	if took := time.Since(start); took > 3*time.Second {
-		t.Errorf("the first write passed %s after the leader's death; a silent name server alone takes 5 s", took)
+		t.Errorf("the first write completed %s after the leader was killed; a DNS timeout alone takes 5 s", took)
 	}
 	c.Start(leader)
 	c.WaitReady() // The restarted node cannot resolve names, so the other nodes have to connect to it.

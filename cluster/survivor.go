@@ -54,7 +54,7 @@ func restoreData(ctx context.Context, config Config, dir string, confirm func(st
 		return summary, wrapOnlyCopyWarning(dir, err)
 	}
 	if view.Seq() == 0 {
-		return summary, fmt.Errorf("%s holds no change of the region: its node had received none", dir)
+		return summary, fmt.Errorf("%s holds no data to restore, because its node never received a write", dir)
 	}
 	if err := config.checkNotRemoved(view); err != nil {
 		return summary, err
@@ -81,7 +81,7 @@ func restoreData(ctx context.Context, config Config, dir string, confirm func(st
 // wrapOnlyCopyWarning adds a warning not to empty dir. Storage errors may advise emptying the directory, which is safe
 // only while other nodes still have the data.
 func wrapOnlyCopyWarning(dir string, err error) error {
-	return fmt.Errorf("%s may be the only copy of the region's data, do not empty it: %w", dir, err)
+	return fmt.Errorf("%s may be the only copy of the region's data; do not empty it: %w", dir, err)
 }
 
 func sameFile(a, b string) bool {

@@ -37,7 +37,7 @@ func recoverRegion(t *testing.T, c *clustertest.Cluster, founder int, dir string
 		}
 	}
 	c.WaitReady()
-	clustertest.Eventually(t, "all have a vote", func() bool {
+	clustertest.Eventually(t, "all nodes are voters", func() bool {
 		voters := 0
 		for _, member := range c.Node(founder).Members() {
 			if member.Voter {
@@ -96,7 +96,7 @@ func TestRestoreData_acceptsDiskOfAnotherNonvoter(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := cluster.RestoreData(t.Context(), c.Config(0), disk, confirmRestore); err == nil || !strings.Contains(err.Error(), "is not empty") {
-		t.Errorf("restored over what is there: %v", err)
+		t.Errorf("restore over existing data: %v", err)
 	}
 	c.Wipe(0)
 	summary, err := cluster.RestoreData(t.Context(), c.Config(0), disk, confirmRestore)
@@ -122,7 +122,7 @@ func TestRestoreData_rejectsUnsafeOrInvalidInput(t *testing.T) {
 	wantError := func(config cluster.Config, dir, want string) {
 		t.Helper()
 		if _, err := cluster.RestoreData(t.Context(), config, dir, confirmRestore); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("answered %v, want %q", err, want)
+			t.Errorf("RestoreData() = %v, want %q", err, want)
 		}
 	}
 	wantError(c.Config(0), dir, "address already in use") // The node is still running.
@@ -147,7 +147,7 @@ func TestRestoreData_rejectsUnsafeOrInvalidInput(t *testing.T) {
 
 	errDeclined := errors.New("no")
 	if _, err := cluster.RestoreData(t.Context(), c.Config(0), dir, func(storage.BackupSummary) error { return errDeclined }); !errors.Is(err, errDeclined) {
-		t.Errorf("answered %v", err)
+		t.Errorf("RestoreData() = %v", err)
 	}
 	for i := range 3 { // Nothing was modified, so the region starts as before.
 		c.Start(i)

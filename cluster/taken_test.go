@@ -49,7 +49,7 @@ func TestPropose_revocationIsEffectiveOnAllNodes(t *testing.T) {
 		propose(t, c.Node((n+n/3)%3), revokeTokenCommand(organization.Organization, n))
 		for node := range 3 {
 			if acceptsToken(t, c.Node(node), organization.Organization, n) {
-				t.Fatalf("node %d accepts token %d after the answer that it is revoked", node, n)
+				t.Fatalf("node %d accepts token %d after its revocation was acknowledged", node, n)
 			}
 		}
 	}
@@ -82,19 +82,19 @@ func TestPropose_revocationWaitsForTheCutoff(t *testing.T) {
 		return time.Since(start)
 	}
 	if d := timePropose(clustertest.CreateOrganization(1)); d > cutoff/2 {
-		t.Errorf("a write that takes nothing away waited %s for a silent member", d)
+		t.Errorf("a write that revokes nothing waited %s for an unreachable node", d)
 	}
 	first := timePropose(revokeTokenCommand(organization.Organization, 0))
 	if acceptsToken(t, c.Node(isolated), organization.Organization, 0) {
-		t.Errorf("the silent member accepts a token that was revoked, after an answer that took %s", first)
+		t.Errorf("the unreachable node accepts a token whose revocation was acknowledged after %s", first)
 	}
 	if first > 2*cutoff {
-		t.Errorf("the answer took %s, longer than the member's cut-off", first)
+		t.Errorf("the revocation took %s, which is longer than the cutoff", first)
 	}
 	timePropose(revokeTokenCommand(organization.Organization, 1)) // A new leader may start measuring the node's confirmation age only now.
 	time.Sleep(cutoff)
 	propose(t, c.Node(via), createTokenCommand(organization.Organization, 2))
 	if d := timePropose(revokeTokenCommand(organization.Organization, 2)); d > cutoff/2 {
-		t.Errorf("the answer waited %s for a member that refuses since long", d)
+		t.Errorf("the revocation waited %s for a node that is already past its cutoff", d)
 	}
 }

@@ -41,7 +41,7 @@ func TestTrace_propagatesToLeader(t *testing.T) {
 		t.Fatalf("the receiving node has %d traces", len(received))
 	}
 	if leaderTraces := readTraceIDs(t, path(leader), "cluster.commit"); !slices.Contains(leaderTraces, received[0]) { // The leader also proposes its own commands.
-		t.Errorf("the leader's spans are of traces %v, the receiving node's of %s", leaderTraces, received[0])
+		t.Errorf("the leader's spans belong to traces %v, want one with trace %s", leaderTraces, received[0])
 	}
 }
 

@@ -36,7 +36,7 @@ func newTransport(n *Node) *transport {
 		network = n.intercept(network)
 	}
 	fixed := raftfix.NewTransport(network, n.storage.Logs, func() {
-		n.fail(ExitStalled, "the log contradicts the snapshot that was installed; the next start repairs it")
+		n.fail(ExitStalled, "the log conflicts with the installed snapshot; the next start will repair it")
 	})
 	idle := newIdleSuppressor(n.stopped)
 	return &transport{

@@ -54,7 +54,7 @@ func encodeFailure(err error) []byte {
 // error.
 func decodeResponse(body []byte) (*wire.Reader, error) {
 	if len(body) == 0 {
-		return nil, fmt.Errorf("%w: empty answer", wire.ErrMalformed)
+		return nil, fmt.Errorf("%w: empty response", wire.ErrMalformed)
 	}
 	r := wire.NewReader(string(body[1:]))
 	switch callStatus(body[0]) {

@@ -69,7 +69,7 @@ func (w *crashWatch) startFirstElection(ctx context.Context) {
 	config := w.raft.ReloadableConfig()
 	config.HeartbeatTimeout--
 	if err := w.raft.ReloadConfig(config); err != nil {
-		w.logger.Warn("ask for votes", "error", err)
+		w.logger.Warn("failed to start the first election", "error", err)
 	}
 }
 
@@ -175,7 +175,7 @@ func (w *crashWatch) takeOver(ctx context.Context, lost *leader) {
 			return
 		}
 		if attempt == 0 {
-			w.logger.Warn("the leader's process is gone", "leader", peer.NodeName(lost.address.ID), "voters_ahead", poll.ahead)
+			w.logger.Warn("the leader's process has exited", "leader", peer.NodeName(lost.address.ID), "voters_ahead", poll.ahead)
 		}
 		current := w.leadership.current.Load()
 		if current.isKnown() && current.address != lost.address || w.raft.State() == raft.Leader {
@@ -203,7 +203,7 @@ func (w *crashWatch) campaign() {
 		Addr:            []byte(w.self.Server()),
 	}}
 	if err := w.transport.TimeoutNow(w.self.ID, w.self.Server(), request, new(raft.TimeoutNowResponse)); err != nil {
-		w.logger.Warn("stand for election", "error", err)
+		w.logger.Warn("failed to start an election", "error", err)
 	}
 }
 

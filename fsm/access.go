@@ -14,7 +14,7 @@ import (
 // users get from groups is not affected.
 func changeGrants(tx *txn, o *state.Organization, p *command.ChangeGrants) (command.Result, *directory.Error) {
 	if len(p.Drop)+len(p.Put) > directory.MaxGrantsBatch {
-		return command.Result{}, directory.Errorf(directory.KindTooLarge, "", "at most %d changes at a time", directory.MaxGrantsBatch)
+		return command.Result{}, directory.Errorf(directory.KindTooLarge, "", "at most %d changes can be made in one request", directory.MaxGrantsBatch)
 	}
 	drop, refusal := tx.resolveGrants(o, p.Drop, false)
 	if refusal != nil {
@@ -69,7 +69,7 @@ func (tx *txn) auditGrants(p *command.ChangeGrants) {
 func checkGrantLimits(o *state.Organization, put []*directory.Grant) *directory.Error {
 	if o.GrantCount()+len(put) > directory.MaxGrants {
 		return directory.Errorf(directory.KindTooLarge, "",
-			"at most %d memberships and roles are given by hand in an organization", directory.MaxGrants)
+			"an organization can have at most %d manual team memberships and role assignments", directory.MaxGrants)
 	}
 	var newTeams []directory.TeamID
 	for _, grant := range put {
@@ -79,7 +79,7 @@ func checkGrantLimits(o *state.Organization, put []*directory.Grant) *directory.
 	}
 	slices.Sort(newTeams)
 	if o.StoredTeamCount()+len(slices.Compact(newTeams)) > directory.MaxTeams {
-		return directory.Errorf(directory.KindTooLarge, "", "at most %d teams of an organization have members by hand", directory.MaxTeams)
+		return directory.Errorf(directory.KindTooLarge, "", "an organization can have at most %d teams with manually added members", directory.MaxTeams)
 	}
 	return nil
 }
@@ -131,7 +131,7 @@ func (tx *txn) resolveGrants(o *state.Organization, list []command.Grant, valida
 	for _, g := range list {
 		user, ok := o.User(g.User)
 		if !ok {
-			return nil, directory.Errorf(directory.KindNotFound, "", "there is no user %q", g.User)
+			return nil, directory.Errorf(directory.KindNotFound, "", "user %q not found", g.User)
 		}
 		grant := tx.newGrant(user.Number, &g)
 		grants = append(grants, grant)
@@ -163,11 +163,11 @@ func (tx *txn) validateGrant(o *state.Organization, user *directory.User, grant 
 	}
 	if _, fromGroup := teamSourceGroup(o, grant.Team); !fromGroup {
 		if _, stored := o.StoredTeam(grant.Team); !stored {
-			return directory.Errorf(directory.KindNotFound, "", "there is no team %q", grant.Team)
+			return directory.Errorf(directory.KindNotFound, "", "team %q not found", grant.Team)
 		}
 	}
 	if grant.Override && !o.IsInTeam(user, grant.Team, tx.now) {
-		return directory.Errorf(directory.KindConflict, "override", "user %s is not in team %s: there is no role to override", user.ID, grant.Team)
+		return directory.Errorf(directory.KindConflict, "override", "user %s is not a member of team %s, so there is no role to override", user.ID, grant.Team)
 	}
 	return nil
 }
@@ -214,7 +214,7 @@ func (tx *txn) validateMappingTargets(o *state.Organization, s *directory.Access
 	}
 	for _, mapping := range s.Manual.Teams {
 		if _, ok := o.StoredTeam(mapping.Team); !ok {
-			return directory.Errorf(directory.KindInvalid, "manual.teams", "there is no team %q that was made by hand", mapping.Team)
+			return directory.Errorf(directory.KindInvalid, "manual.teams", "manually created team %q not found", mapping.Team)
 		}
 	}
 	return nil

@@ -9,8 +9,8 @@ import (
 )
 
 var applicationRule = putRule{
-	limit: directory.MaxApplications, missing: "there is no application %q", exists: "application %s exists",
-	tooMany: "a region has at most %d applications; delete one first",
+	limit: directory.MaxApplications, missing: "application %q not found", exists: "application %s already exists",
+	tooMany: "a region can have at most %d applications; delete one first",
 }
 
 func putApplication(tx *txn, p *command.PutApplication) (command.Result, *directory.Error) {
@@ -23,7 +23,7 @@ func putApplication(tx *txn, p *command.PutApplication) (command.Result, *direct
 	}
 	old, exists := tx.state.Application(p.ID)
 	if !exists && p.ID == "" && p.ExpectVersion == 0 {
-		return command.Result{}, directory.Errorf(directory.KindInvalid, "id", "an application needs an id")
+		return command.Result{}, directory.Errorf(directory.KindInvalid, "id", "an application ID is required")
 	}
 	base := cmp.Or(old, next)
 	if refusal := applicationRule.check(string(p.ID), p.ExpectVersion, exists, base.Version, state.Applications.Count(tx.state)); refusal != nil {
@@ -38,7 +38,7 @@ func putApplication(tx *txn, p *command.PutApplication) (command.Result, *direct
 func deleteApplication(tx *txn, p *command.DeleteApplication) (command.Result, *directory.Error) {
 	application, ok := tx.state.Application(p.ID)
 	if !ok {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no application %q", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "application %q not found", p.ID)
 	}
 	state.Applications.Delete(tx.state, application)
 	tx.auditManual("application.deleted", string(p.ID), "", auditDiff(tx, application, nil, applicationValues)...)
@@ -47,12 +47,12 @@ func deleteApplication(tx *txn, p *command.DeleteApplication) (command.Result, *
 
 func putSigningKey(tx *txn, p *command.PutSigningKey) (command.Result, *directory.Error) {
 	if !p.Use.Valid() {
-		return command.Result{}, directory.Errorf(directory.KindInvalid, "use", "there is no key use %q", p.Use)
+		return command.Result{}, directory.Errorf(directory.KindInvalid, "use", "unknown signing key use %q", p.Use)
 	}
 	if p.ID == "" || p.Public == "" || len(p.Private) == 0 ||
 		max(len(p.ID), len(p.Public), len(p.Private)) > directory.MaxSigningKeyText {
 		return command.Result{}, directory.Errorf(directory.KindInvalid, "key",
-			"a signing key has an id and two halves of at most %d bytes each", directory.MaxSigningKeyText)
+			"a signing key must have an ID, a public key and a private key of at most %d bytes each", directory.MaxSigningKeyText)
 	}
 	keys := tx.state.SigningKeys(p.Use)
 	newest := new(directory.SigningKey)
@@ -60,12 +60,12 @@ func putSigningKey(tx *txn, p *command.PutSigningKey) (command.Result, *director
 		newest = keys[len(keys)-1]
 	}
 	if p.Expect != newest.ID {
-		return command.Result{}, directory.Errorf(directory.KindStale, "", "the newest key is %q, not %q", newest.ID, p.Expect)
+		return command.Result{}, directory.Errorf(directory.KindStale, "", "the newest signing key is %q, not %q", newest.ID, p.Expect)
 	}
 	for _, use := range directory.KeyUses() {
 		for _, key := range tx.state.SigningKeys(use) {
 			if key.ID == p.ID {
-				return command.Result{}, directory.Errorf(directory.KindConflict, "id", "signing key %s exists", p.ID)
+				return command.Result{}, directory.Errorf(directory.KindConflict, "id", "signing key %s already exists", p.ID)
 			}
 		}
 	}

@@ -21,11 +21,11 @@ func putApplicationCommand(id string, version uint64) *command.PutApplication {
 func TestPutApplication_validatesAndEnforcesLimit(t *testing.T) {
 	l := newLedger(t).raiseToLevel2()
 	for name, change := range map[string]func(*command.PutApplication){
-		"no id":         func(p *command.PutApplication) { p.ID = "" },
-		"no name":       func(p *command.PutApplication) { p.Name = "" },
-		"no address":    func(p *command.PutApplication) { p.RedirectURIs = nil },
-		"long address":  func(p *command.PutApplication) { p.LogoutURIs = []string{strings.Repeat("a", 2001)} },
-		"long callback": func(p *command.PutApplication) { p.BackChannelURI = strings.Repeat("a", 2001) },
+		"no id":                 func(p *command.PutApplication) { p.ID = "" },
+		"no name":               func(p *command.PutApplication) { p.Name = "" },
+		"no redirect URI":       func(p *command.PutApplication) { p.RedirectURIs = nil },
+		"long logout URI":       func(p *command.PutApplication) { p.LogoutURIs = []string{strings.Repeat("a", 2001)} },
+		"long back-channel URI": func(p *command.PutApplication) { p.BackChannelURI = strings.Repeat("a", 2001) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			l.TB = t
@@ -63,11 +63,11 @@ func putSigningKeyCommand(id, expect string) *command.PutSigningKey {
 func TestPutSigningKey_validatesAndOrdersKeys(t *testing.T) {
 	l := newLedger(t).raiseToLevel2()
 	for name, change := range map[string]func(*command.PutSigningKey){
-		"no use":     func(p *command.PutSigningKey) { p.Use = "" },
-		"no id":      func(p *command.PutSigningKey) { p.ID = "" },
-		"no private": func(p *command.PutSigningKey) { p.Private = nil },
-		"no public":  func(p *command.PutSigningKey) { p.Public = "" },
-		"large":      func(p *command.PutSigningKey) { p.Public = strings.Repeat("a", directory.MaxSigningKeyText+1) },
+		"no use":               func(p *command.PutSigningKey) { p.Use = "" },
+		"no id":                func(p *command.PutSigningKey) { p.ID = "" },
+		"no private key":       func(p *command.PutSigningKey) { p.Private = nil },
+		"no public key":        func(p *command.PutSigningKey) { p.Public = "" },
+		"public key too large": func(p *command.PutSigningKey) { p.Public = strings.Repeat("a", directory.MaxSigningKeyText+1) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			l.TB = t
@@ -101,6 +101,6 @@ func TestPutSigningKey_validatesAndOrdersKeys(t *testing.T) {
 	}
 	wantList(t, "keys", kids, "a", "0", "1", "2")
 	if keys := l.fsm.View().SigningKeys(directory.KeyClientAssertion); len(keys) != 1 || keys[0].ID != "other" {
-		t.Errorf("%d keys for assertions", len(keys))
+		t.Errorf("got %d client assertion keys, want only the key \"other\"", len(keys))
 	}
 }

@@ -231,7 +231,7 @@ func (tx *txn) apply(c *command.Command) (command.Result, *directory.Error) {
 func (tx *txn) organization() (*state.Organization, *directory.Error) {
 	o, ok := tx.state.Write(tx.organizationID)
 	if !ok {
-		return nil, directory.Errorf(directory.KindNotFound, "", "there is no organization %q", tx.organizationID)
+		return nil, directory.Errorf(directory.KindNotFound, "", "organization %q not found", tx.organizationID)
 	}
 	return o, nil
 }
@@ -255,14 +255,14 @@ func checkVersion(expected, current uint64) *directory.Error {
 // write won.
 func (tx *txn) checkUpsertVersion(expected, current uint64) *directory.Error {
 	if expected == 0 && current != 0 && tx.state.Level() >= command.ThirdLevel {
-		return directory.Errorf(directory.KindStale, "", "the resource is there by now, at version %d", current)
+		return directory.Errorf(directory.KindStale, "", "the resource was created by another request and is now at version %d", current)
 	}
 	return checkVersion(expected, current)
 }
 
 func raiseLevel(tx *txn, p *command.RaiseLevel) (command.Result, *directory.Error) {
 	if p.Level > command.MaxLevel {
-		panic(fmt.Sprintf("level %d is above this binary's %d: run a newer release", p.Level, command.MaxLevel))
+		panic(fmt.Sprintf("level %d is higher than this binary supports (%d); run a newer release", p.Level, command.MaxLevel))
 	}
 	if p.Level <= tx.state.Level() {
 		return command.Result{Version: tx.state.Level()}, nil

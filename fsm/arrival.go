@@ -17,7 +17,7 @@ func stagePart(tx *txn, p *command.StagePart) (command.Result, *directory.Error)
 	}
 	_, exists := tx.state.Part(tx.organizationID, p.ID)
 	if !exists && (state.ArchiveParts.Count(tx.state) >= directory.MaxPendingArchiveParts || tx.state.PendingArchiveBytes()+len(p.Content) > directory.MaxPendingArchiveBytes) {
-		return command.Result{}, directory.Errorf(directory.KindTooLarge, "", "at most %d MiB of archives may wait; finish or discard one first", directory.MaxPendingArchiveBytes>>20)
+		return command.Result{}, directory.Errorf(directory.KindTooLarge, "", "at most %d MiB of archives can be pending; finish or discard an import first", directory.MaxPendingArchiveBytes>>20)
 	}
 	state.ArchiveParts.Put(tx.state, &directory.ArchivePart{
 		Organization: tx.organizationID, ID: p.ID, Content: p.Content, Expires: tx.now + directory.ArchiveTTL,
@@ -79,7 +79,7 @@ func arrive(tx *txn, p *command.Arrive) (command.Result, *directory.Error) {
 // checkOrganizationAbsent returns a conflict if the command's organization already exists.
 func (tx *txn) checkOrganizationAbsent() *directory.Error {
 	if _, exists := tx.state.Organization(tx.organizationID); exists {
-		return directory.Errorf(directory.KindConflict, "id", "organization %s exists", tx.organizationID)
+		return directory.Errorf(directory.KindConflict, "id", "organization %s already exists", tx.organizationID)
 	}
 	return nil
 }
@@ -100,11 +100,11 @@ func (tx *txn) readStagedArchive(ids []directory.PartID) (*state.Arrival, *direc
 	case len(parts) < len(ids):
 		return nil, directory.Errorf(directory.KindConflict, "", "%d of %d parts of the archive are missing; import the earlier archive first", len(ids)-len(parts), len(ids))
 	case size > directory.MaxArchiveBytes:
-		return nil, directory.Errorf(directory.KindTooLarge, "", "an archive has at most %d MiB", directory.MaxArchiveBytes>>20)
+		return nil, directory.Errorf(directory.KindTooLarge, "", "an archive must be at most %d MiB", directory.MaxArchiveBytes>>20)
 	}
 	a, err := state.ReadArchive(io.MultiReader(parts...), tx.organizationID, tx.state.Level())
 	if err != nil { // not included in the result, because its text may differ between releases
-		return nil, directory.Errorf(directory.KindInvalid, "", "the parts are not an archive of this organization")
+		return nil, directory.Errorf(directory.KindInvalid, "", "the uploaded parts are not a valid archive of this organization")
 	}
 	return a, nil
 }
@@ -113,7 +113,7 @@ func (tx *txn) readStagedArchive(ids []directory.PartID) (*state.Arrival, *direc
 // with another organization.
 func (tx *txn) validateArrival(a *state.Arrival, kind directory.ArrivalKind) *directory.Error {
 	if arrivalEvents[kind] == "" {
-		return directory.Errorf(directory.KindInvalid, "", "there is no kind of arrival %d", kind)
+		return directory.Errorf(directory.KindInvalid, "", "unknown arrival kind %d", kind)
 	}
 	if refusal := tx.state.Move(tx.organizationID).CheckWritable(); refusal != nil && kind != directory.ArrivalMoved {
 		return refusal
@@ -123,7 +123,7 @@ func (tx *txn) validateArrival(a *state.Arrival, kind directory.ArrivalKind) *di
 		return refusal
 	}
 	if tx.state.HasConflict(a) {
-		return directory.Errorf(directory.KindConflict, "", "another organization uses the same client of an identity provider, or the same credential")
+		return directory.Errorf(directory.KindConflict, "", "another organization already uses the same identity provider client or the same credential")
 	}
 	for _, role := range usedRoles(a.Organization) {
 		if !tx.state.HasRole(role) {
@@ -131,7 +131,7 @@ func (tx *txn) validateArrival(a *state.Arrival, kind directory.ArrivalKind) *di
 		}
 	}
 	if !tx.state.Settings().HasPlan(fields.Plan) {
-		return directory.Errorf(directory.KindConflict, "", "the organization has the plan %q; create it in this cluster first", fields.Plan)
+		return directory.Errorf(directory.KindConflict, "", "the organization uses the plan %q; create it in this cluster first", fields.Plan)
 	}
 	return nil
 }

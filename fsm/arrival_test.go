@@ -59,7 +59,7 @@ func TestArrive_reproducesArchivedOrganization(t *testing.T) {
 			apply(t, twin, 1, data)
 			results := apply(t, f, 1, data)
 			if err := f.View().Check(); err != nil || f.View().Digest() != twin.View().Digest() {
-				t.Fatalf("seed %d: the twins differ, or %v", seed, err)
+				t.Fatalf("seed %d: the digests differ or the check failed: %v", seed, err)
 			}
 			return results
 		}
@@ -86,12 +86,12 @@ func TestArrive_reproducesArchivedOrganization(t *testing.T) {
 			wantFrames, gotFrames := archiveFrames(archive), archiveFrames(archiveOf(t, f.View(), after))
 			gotFrames = slices.DeleteFunc(gotFrames, func(frame string) bool { return strings.Contains(frame, "organization.arrived") })
 			if !slices.Equal(wantFrames[2:len(wantFrames)-1], gotFrames[2:len(gotFrames)-1]) || fmt.Sprint(before.Record()) != fmt.Sprint(after.Record()) {
-				t.Errorf("seed %d: %s had %d frames, and has %d or others", seed, id, len(wantFrames), len(gotFrames))
+				t.Errorf("seed %d: %s changed in the round trip: %d frames before, %d after", seed, id, len(wantFrames), len(gotFrames))
 			}
 			restored, _ := twin.View().Organization(id)
 			for row := range restored.Events(directory.EventPosition{}) {
 				if row.Kind == directory.OrganizationDeleted {
-					t.Errorf("seed %d: after a snapshot, the feed of %s says that it is deleted", seed, id)
+					t.Errorf("seed %d: after a snapshot, the feed of %s still has the deletion event", seed, id)
 				}
 			}
 		}
@@ -130,7 +130,7 @@ func TestArrive_ignoresRegionRecords(t *testing.T) {
 		t.Errorf("%v; %d keys and %d roles arrived", result.Error, state.Keys.Count(view), state.Roles.Count(view))
 	}
 	if result, _ := tryArrival(t, "other", whole.Bytes()); directory.KindOf(result.Err()) != directory.KindInvalid {
-		t.Errorf("under another id: %v", result.Error)
+		t.Errorf("import under another ID: got %v, want KindInvalid", result.Error)
 	}
 }
 
@@ -149,7 +149,7 @@ func FuzzArrive(f *testing.F) {
 				t.Fatal(err)
 			}
 			if _, err := state.Restore(&snapshot, testIdentity, command.MaxLevel); err != nil {
-				t.Errorf("no node could start after this arrival: %v", err)
+				t.Errorf("the snapshot cannot be restored after the import: %v", err)
 			}
 		}
 	})

@@ -93,11 +93,11 @@ func TestAudit_isEmptyAtLevelOne(t *testing.T) {
 	group := &command.CreateGroup{ID: "group", Source: directory.SourceJIT, GroupFields: command.GroupFields{DisplayNameKey: "group"}}
 	l.mustReject("acme", group, directory.KindInvalid)
 	if o := l.organization("acme"); o.UserCount(directory.SourceJIT) != 1 || o.UserCount(directory.SourceSCIM) != 0 {
-		t.Error("the just-in-time user is not one")
+		t.Error("the user was not counted as a just-in-time user")
 	}
 	l.do("acme", &command.ConvertUsers{IDs: []directory.ResourceID{"new"}, To: directory.SourceSCIM})
 	if l.organization("acme").UserCount(directory.SourceSCIM) != 1 {
-		t.Error("the just-in-time user did not become the IdP's")
+		t.Error("the just-in-time user was not converted to a SCIM user")
 	}
 }
 
@@ -117,7 +117,7 @@ func TestAudit_bounded(t *testing.T) {
 	}
 	truncated := directory.AuditRow{Actor: long, Subject: long, Detail: long}.Truncate()
 	if len(truncated.Detail) > directory.MaxAuditDetail || len(truncated.Subject) > 320 || len(truncated.Actor) > 200 {
-		t.Errorf("a wide row has %d, %d and %d bytes", len(truncated.Actor), len(truncated.Subject), len(truncated.Detail))
+		t.Errorf("an oversized row was truncated to %d, %d and %d bytes, which exceeds the limits", len(truncated.Actor), len(truncated.Subject), len(truncated.Detail))
 	}
 	if err := l.fsm.View().Check(); err != nil {
 		t.Error(err)

@@ -59,7 +59,7 @@ func TestAudit_recordsValuesOfManualChanges(t *testing.T) {
 	l.changeAs("user:1", "acme", &command.EraseUser{ID: "eve"})
 	for row := range l.organization("acme").Audit() {
 		if text := fmt.Sprint(*row); strings.Contains(text, "eve@") || strings.Contains(text, "Adams") || strings.Contains(text, "sealed") {
-			t.Errorf("after Eve was erased there is still %s", text)
+			t.Errorf("a row still has personal or secret data after the erasure: %s", text)
 		}
 	}
 	if err := l.fsm.View().Check(); err != nil {
@@ -111,12 +111,12 @@ func TestRegionAudit_keepsDeletedOrganizationsForAYear(t *testing.T) {
 		t.Errorf("%d rows, the last are %q", len(all), all[len(all)-organizations:])
 	}
 	if restored := cloneViaSnapshot(t, l.fsm); restored.View().Digest() != l.fsm.View().Digest() {
-		t.Error("a restored node has another log")
+		t.Error("the digest differs after a restore")
 	}
 	l.now += directory.RegionAuditRetention
 	l.changeAs("operator", "", &command.PutRole{ID: "other", RoleFields: directory.RoleFields{Name: "Other"}})
 	if all := regionRows(); len(all) != 1 {
-		t.Errorf("after a year there are %q", all)
+		t.Errorf("rows after a year: %q, want only the newest", all)
 	}
 	if err := l.fsm.View().Check(); err != nil {
 		t.Error(err)
@@ -131,7 +131,7 @@ func TestOriginValue_omitsSecretParts(t *testing.T) {
 		"https://hook:hidden@chat.example/a@b": "https://chat.example/…", "https://chat.example#hidden": "https://chat.example/…",
 	} {
 		if got := strings.Join(originValue("url", address).items, ""); got != want {
-			t.Errorf("of %s is told %s, want %s", address, got, want)
+			t.Errorf("%s is logged as %s, want %s", address, got, want)
 		}
 	}
 }

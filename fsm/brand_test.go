@@ -27,7 +27,7 @@ func TestPutBrand_validatesAndIsArchived(t *testing.T) {
 		}
 	}
 	if repeated := ledger.MustApply("acme", &command.PutBrand{ExpectVersion: version, BrandFields: brand}); repeated.Changed || repeated.Version != version {
-		t.Errorf("the same again: %+v", repeated)
+		t.Errorf("repeating the command changed the brand: %+v", repeated)
 	}
 	view := ledger.FSM.View()
 	o, _ := view.Organization("acme")

@@ -15,7 +15,7 @@ func TestChecksum_beginsAtLevelNineAndSurvivesSnapshots(t *testing.T) {
 	l.do("", &command.RaiseLevel{Level: command.EighthLevel})
 	seen := map[state.Checksum]bool{l.fsm.View().Checksum(): true}
 	if !seen[state.Checksum{}] {
-		t.Error("a ledger of level 8 has a checksum, which its release cannot read")
+		t.Error("a ledger at level 8 has a checksum, which the release for that level cannot read")
 	}
 	for range 2 {
 		l.do("", &command.RaiseLevel{Level: command.NinthLevel})
@@ -38,7 +38,7 @@ func TestChecksum_beginsAtLevelNineAndSurvivesSnapshots(t *testing.T) {
 func TestMarker_changesNothingAndNeedsLevelNine(t *testing.T) {
 	marker := &raft.Log{Index: 100, Type: raft.LogCommand}
 	if applied := New(testIdentity, func(error) {}).Apply(marker).(Applied); applied.Err == nil {
-		t.Error("a ledger of level 1 accepts an empty entry")
+		t.Error("a ledger at level 1 accepted an empty entry")
 	}
 	l := newLedger(t)
 	l.do("", &command.RaiseLevel{Level: command.NinthLevel})

@@ -20,7 +20,7 @@ func putConnection(tx *txn, o *state.Organization, p *command.PutConnection) (co
 	if old != nil {
 		version = old.Version
 	} else if p.ExpectVersion != 0 {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no connection %q", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "connection %q not found", p.ID)
 	}
 	if refusal := checkVersion(p.ExpectVersion, version); refusal != nil {
 		return command.Result{}, refusal
@@ -52,7 +52,7 @@ func (tx *txn) notifyConnectionChange(id directory.ConnectionID, changes ...stri
 func findOwnConnection(tx *txn, id directory.ConnectionID) (*directory.Connection, *directory.Error) {
 	old, ok := tx.state.Connection(id)
 	if ok && old.Organization != tx.organizationID {
-		return nil, directory.Errorf(directory.KindConflict, "id", "connection %s exists", id)
+		return nil, directory.Errorf(directory.KindConflict, "id", "connection %s already exists", id)
 	}
 	return old, nil
 }
@@ -62,11 +62,11 @@ func findOwnConnection(tx *txn, id directory.ConnectionID) (*directory.Connectio
 func checkConnectionUnique(tx *txn, o *state.Organization, next *directory.Connection) *directory.Error {
 	if holder, taken := tx.state.ConnectionByClient(next.Issuer, next.ClientID); taken && holder.ID != next.ID {
 		return directory.Errorf(directory.KindConflict, "client_id",
-			"another connection of this region uses this client id at this issuer")
+			"another connection in this region already uses this issuer and client ID")
 	}
 	for other := range o.Connections() {
 		if next.Name != "" && other.Name == next.Name && other.ID != next.ID {
-			return directory.Errorf(directory.KindConflict, "name", "another connection of the organization has this name")
+			return directory.Errorf(directory.KindConflict, "name", "another connection in the organization already has this name")
 		}
 	}
 	return checkConnectionDomains(tx, o, next)
@@ -83,9 +83,9 @@ func checkConnectionDomains(tx *txn, o *state.Organization, next *directory.Conn
 		switch {
 		case !taken || other.ID == next.ID:
 		case tx.state.Level() >= command.SixthLevel:
-			return directory.Errorf(directory.KindConflict, "domains", "domain %q leads to another connection already", domain)
+			return directory.Errorf(directory.KindConflict, "domains", "domain %q is already used by another connection", domain)
 		default:
-			return directory.Errorf(directory.KindConflict, "domains", "domain %q leads to connection %s already", domain, other.ID)
+			return directory.Errorf(directory.KindConflict, "domains", "domain %q is already used by connection %s", domain, other.ID)
 		}
 	}
 	return nil
@@ -181,11 +181,11 @@ func writeAlgorithm(tx *txn, o *state.Organization, connection *directory.Connec
 func offerAlgorithm(tx *txn, o *state.Organization, p *command.OfferAlgorithm) (command.Result, *directory.Error) {
 	connection, ok := o.Connection(p.Connection)
 	if !ok {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no connection %q", p.Connection)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "connection %q not found", p.Connection)
 	}
 	if p.Algorithm == "" || len(p.Algorithm) > directory.MaxAlgorithm {
 		return command.Result{}, directory.Errorf(directory.KindInvalid, "algorithm",
-			"an algorithm has 1 to %d characters", directory.MaxAlgorithm)
+			"the algorithm name must be 1 to %d characters", directory.MaxAlgorithm)
 	}
 	result := command.Result{Version: connection.Version, Created: connection.Created, Modified: connection.Modified}
 	if connection.Algorithm == "" || p.Algorithm == connection.Algorithm || p.Algorithm == connection.AlgorithmOffered {
@@ -204,11 +204,11 @@ func offerAlgorithm(tx *txn, o *state.Organization, p *command.OfferAlgorithm) (
 func pinAlgorithm(tx *txn, o *state.Organization, p *command.PinAlgorithm) (command.Result, *directory.Error) {
 	connection, ok := o.Connection(p.Connection)
 	if !ok {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no connection %q", p.Connection)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "connection %q not found", p.Connection)
 	}
 	if p.Algorithm != "" && p.Algorithm != connection.Algorithm && p.Algorithm != connection.AlgorithmOffered {
 		return command.Result{}, directory.Errorf(directory.KindConflict, "algorithm",
-			"the provider has not offered %s", directory.Truncate(p.Algorithm, directory.MaxAlgorithm))
+			"the identity provider has not offered the algorithm %s", directory.Truncate(p.Algorithm, directory.MaxAlgorithm))
 	}
 	if p.Algorithm == connection.Algorithm && connection.AlgorithmOffered == "" {
 		return command.Result{Version: connection.Version, Created: connection.Created, Modified: connection.Modified}, nil
@@ -223,7 +223,7 @@ func pinAlgorithm(tx *txn, o *state.Organization, p *command.PinAlgorithm) (comm
 func deleteConnection(tx *txn, o *state.Organization, p *command.DeleteConnection) (command.Result, *directory.Error) {
 	connection, ok := o.Connection(p.ID)
 	if !ok {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no connection %q", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "connection %q not found", p.ID)
 	}
 	disableActiveRequest(tx, o, p.ID)
 	tx.notifyConnectionChange(p.ID, "deleted")

@@ -44,7 +44,7 @@ func putConnectionRequest(tx *txn, o *state.Organization, p *command.PutConnecti
 // request for it is in progress.
 func checkRequestConnection(tx *txn, o *state.Organization, p *command.PutConnectionRequest) *directory.Error {
 	if p.Connection == "" {
-		return directory.Errorf(directory.KindInvalid, "connection", "a connection request is for a connection")
+		return directory.Errorf(directory.KindInvalid, "connection", "a connection request must specify a connection")
 	}
 	if _, refusal := findOwnConnection(tx, p.Connection); refusal != nil {
 		return refusal
@@ -52,7 +52,7 @@ func checkRequestConnection(tx *txn, o *state.Organization, p *command.PutConnec
 	for other := range o.ConnectionRequests() {
 		if other.ID != p.ID && other.Connection == p.Connection && other.State.IsEditable() {
 			return directory.Errorf(directory.KindConflict, "connection",
-				"request %s for this connection is under way; change that one", other.ID)
+				"request %s for this connection is already in progress; edit that request instead", other.ID)
 		}
 	}
 	return nil
@@ -64,20 +64,20 @@ func prepareConnectionRequest(o *state.Organization, p *command.PutConnectionReq
 	old, exists := o.ConnectionRequest(p.ID)
 	switch {
 	case !exists && p.ExpectVersion != 0:
-		return directory.Errorf(directory.KindNotFound, "", "there is no connection request %q", p.ID)
+		return directory.Errorf(directory.KindNotFound, "", "connection request %q not found", p.ID)
 	case !exists && p.ID == "":
-		return directory.Errorf(directory.KindInvalid, "id", "a connection request needs an id")
+		return directory.Errorf(directory.KindInvalid, "id", "a connection request ID is required")
 	case !exists && state.ConnectionRequests.Count(o) >= directory.MaxConnectionRequests:
 		return directory.Errorf(directory.KindTooLarge, "",
-			"an organization has at most %d connection requests; delete one first", directory.MaxConnectionRequests)
+			"an organization can have at most %d connection requests; delete one first", directory.MaxConnectionRequests)
 	case !exists:
 		return nil
 	case p.ExpectVersion == 0:
-		return directory.Errorf(directory.KindConflict, "id", "request %s exists", p.ID)
+		return directory.Errorf(directory.KindConflict, "id", "connection request %s already exists", p.ID)
 	case p.ExpectVersion != old.Version:
 		return checkVersion(p.ExpectVersion, old.Version)
 	case !old.State.IsEditable():
-		return directory.Errorf(directory.KindConflict, "state", "the request is %s and cannot be changed; make a new one", old.State)
+		return directory.Errorf(directory.KindConflict, "state", "the connection request is %s and cannot be edited; create a new one", old.State)
 	}
 	// Clone the strings so that the new record does not keep the old record's buffer alive.
 	next.Note, next.Reviewer = strings.Clone(old.Note), strings.Clone(old.Reviewer)
@@ -88,16 +88,16 @@ func prepareConnectionRequest(o *state.Organization, p *command.PutConnectionReq
 func stepConnectionRequest(tx *txn, o *state.Organization, p *command.StepConnectionRequest) (command.Result, *directory.Error) {
 	old, ok := o.ConnectionRequest(p.ID)
 	if !ok {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no connection request %q", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "connection request %q not found", p.ID)
 	}
 	if refusal := checkVersion(p.ExpectVersion, old.Version); refusal != nil {
 		return command.Result{}, refusal
 	}
 	if !old.State.CanTransitionTo(p.To) {
-		return command.Result{}, directory.Errorf(directory.KindConflict, "state", "the request is %s and cannot become %s", old.State, p.To)
+		return command.Result{}, directory.Errorf(directory.KindConflict, "state", "cannot change the state of the connection request from %s to %s", old.State, p.To)
 	}
 	if len(p.Note) > directory.MaxNote {
-		return command.Result{}, directory.Errorf(directory.KindTooLarge, "note", "a note has at most %d bytes", directory.MaxNote)
+		return command.Result{}, directory.Errorf(directory.KindTooLarge, "note", "the note must be at most %d bytes", directory.MaxNote)
 	}
 	next := *old
 	next.State, next.Modified, next.Version = p.To, tx.now, tx.seq
@@ -148,7 +148,7 @@ func activateRequest(tx *txn, o *state.Organization, request *directory.Connecti
 		carryOverSecret(old, next)
 	}
 	if next.AuthMethod.NeedsSecret() && len(next.ClientSecret) == 0 {
-		return directory.Errorf(directory.KindInvalid, "client_secret", "a connection with %s needs a client secret", next.AuthMethod)
+		return directory.Errorf(directory.KindInvalid, "client_secret", "a connection that uses %s requires a client secret", next.AuthMethod)
 	}
 	writeConnection(tx, o, old, next)
 	disableActiveRequest(tx, o, request.Connection)
@@ -226,10 +226,10 @@ func disableActiveRequest(tx *txn, o *state.Organization, id directory.Connectio
 func deleteConnectionRequest(tx *txn, o *state.Organization, p *command.DeleteConnectionRequest) (command.Result, *directory.Error) {
 	request, ok := o.ConnectionRequest(p.ID)
 	if !ok {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no connection request %q", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "connection request %q not found", p.ID)
 	}
 	if request.State == directory.ConnectionRequestActive {
-		return command.Result{}, directory.Errorf(directory.KindConflict, "state", "the request is in force; disable it first")
+		return command.Result{}, directory.Errorf(directory.KindConflict, "state", "cannot delete an active connection request; disable it first")
 	}
 	state.ConnectionRequests.Delete(o, request)
 	tx.audit("request.deleted", string(p.ID), "", auditDiff(tx, request, nil, requestValues)...)

@@ -80,14 +80,14 @@ func TestPutConnectionRequest_validatesAndEnforcesLimit(t *testing.T) {
 		change func(*command.PutConnectionRequest)
 		want   directory.Kind
 	}{
-		"gone":                {func(p *command.PutConnectionRequest) { p.ExpectVersion = 1 }, directory.KindNotFound},
-		"no id":               {func(p *command.PutConnectionRequest) { p.ID = "" }, directory.KindInvalid},
-		"no connection":       {func(p *command.PutConnectionRequest) { p.Connection = "" }, directory.KindInvalid},
-		"no issuer":           {func(p *command.PutConnectionRequest) { p.Issuer = "" }, directory.KindInvalid},
-		"unknown method":      {func(p *command.PutConnectionRequest) { p.AuthMethod = "none" }, directory.KindInvalid},
-		"no domain":           {func(p *command.PutConnectionRequest) { p.Domains = []string{"example"} }, directory.KindInvalid},
-		"too many domains":    {func(p *command.PutConnectionRequest) { p.Domains = make([]string, 101) }, directory.KindTooLarge},
-		"glass from anywhere": {func(p *command.PutConnectionRequest) { p.BreakGlass = []string{"a@else.example"} }, directory.KindInvalid},
+		"not found":        {func(p *command.PutConnectionRequest) { p.ExpectVersion = 1 }, directory.KindNotFound},
+		"no id":            {func(p *command.PutConnectionRequest) { p.ID = "" }, directory.KindInvalid},
+		"no connection":    {func(p *command.PutConnectionRequest) { p.Connection = "" }, directory.KindInvalid},
+		"no issuer":        {func(p *command.PutConnectionRequest) { p.Issuer = "" }, directory.KindInvalid},
+		"unknown method":   {func(p *command.PutConnectionRequest) { p.AuthMethod = "none" }, directory.KindInvalid},
+		"invalid domain":   {func(p *command.PutConnectionRequest) { p.Domains = []string{"example"} }, directory.KindInvalid},
+		"too many domains": {func(p *command.PutConnectionRequest) { p.Domains = make([]string, 101) }, directory.KindTooLarge},
+		"break-glass address outside the domains": {func(p *command.PutConnectionRequest) { p.BreakGlass = []string{"a@else.example"} }, directory.KindInvalid},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l.TB = t
@@ -172,7 +172,7 @@ func TestStepConnectionRequest_rejectsInvalidSteps(t *testing.T) {
 	l.mustReject("acme", step(0, directory.ConnectionRequestActive, ""), directory.KindConflict) // the connection ID now belongs to another organization
 	l.do("other", &command.DeleteOrganization{})
 	if q, _ := l.organization("acme").ConnectionRequest("request"); q.State != directory.ConnectionRequestApproved || l.acmeRecord().Phone.MayChange {
-		t.Error("a refusal wrote")
+		t.Error("a rejected command changed the state")
 	}
 	// With private_key_jwt, the request needs no secret.
 	version := l.do("acme", step(0, directory.ConnectionRequestDraft, "")).Version
@@ -211,13 +211,13 @@ func TestStepConnectionRequest_supersedes(t *testing.T) {
 		t.Errorf("another provider's connection is %+v, with %d sessions", c, l.fsm.View().SessionCount())
 	}
 	if _, linked := o.Link("connection", "https://idp.example", string(userID(0))); linked {
-		t.Error("a subject of another provider is still tied")
+		t.Error("a subject of the previous identity provider is still linked")
 	}
 	off, _ := l.organization("acme").Connection("connection")
 	l.do("acme", &command.PutConnection{ID: off.ID, Issuer: off.Issuer, ClientID: off.ClientID, ClientSecret: off.ClientSecret})
 	l.stepRequest("fourth", directory.ConnectionRequestDisabled, directory.ConnectionRequestActive) // the request enables a connection that was disabled manually
 	if c, _ := l.organization("acme").Connection("connection"); !c.Enabled {
-		t.Error("a request that is in force again left its connection off")
+		t.Error("reactivating the request did not enable its connection")
 	}
 	l.do("acme", &command.DeleteConnection{ID: "connection"})
 	if q, _ := l.organization("acme").ConnectionRequest("fourth"); q.State != directory.ConnectionRequestDisabled {
@@ -236,11 +236,11 @@ func TestStepConnectionRequest_changesMethod(t *testing.T) {
 		secret   string // the secret in the request
 		want     string // secret, previous secret and expiry time
 	}{
-		"another method with the secret": {directory.AuthBasic, directory.AuthPost, "", "old older 1000"},
-		"and another secret":             {directory.AuthBasic, directory.AuthPost, "new", "new old 0"},
-		"to a certificate":               {directory.AuthPost, directory.AuthPrivateKey, "", "  0"},
-		"of a certificate to a secret":   {directory.AuthPrivateKey, directory.AuthPost, "new", "new  0"},
-		"with the certificate":           {directory.AuthPrivateKey, directory.AuthPrivateKey, "", "  1000"},
+		"new method, same secret":    {directory.AuthBasic, directory.AuthPost, "", "old older 1000"},
+		"new method, new secret":     {directory.AuthBasic, directory.AuthPost, "new", "new old 0"},
+		"secret to certificate":      {directory.AuthPost, directory.AuthPrivateKey, "", "  0"},
+		"certificate to secret":      {directory.AuthPrivateKey, directory.AuthPost, "new", "new  0"},
+		"certificate to certificate": {directory.AuthPrivateKey, directory.AuthPrivateKey, "", "  1000"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newLedger(t).withAcme(0).raiseToLevel2()
@@ -287,10 +287,10 @@ func TestPutConnection_resetsRemindersForNewExpiry(t *testing.T) {
 	put(testEpoch + 1)
 	l.do("acme", &command.RemindSecret{Connection: "connection", Stage: 3})
 	if c := put(testEpoch+1, "groups"); c.Reminded != 3 {
-		t.Errorf("%d reminders are noted after a change, want 3", c.Reminded)
+		t.Errorf("Reminded = %d after an unrelated change, want 3", c.Reminded)
 	}
 	if c := put(testEpoch + 2); c.Reminded != 0 {
-		t.Errorf("%d reminders are noted for another end", c.Reminded)
+		t.Errorf("Reminded = %d after the expiry time changed, want 0", c.Reminded)
 	}
 	wantList(t, "audit", l.auditLines(),
 		"connection.changed connection secret_expires, scopes", "connection.changed connection scopes", "connection.changed connection secret_expires")
@@ -319,12 +319,12 @@ func TestUpdateOrganization_signsOutRemovedAddresses(t *testing.T) {
 	fields.BreakGlass = fields.BreakGlass[1:]
 	l.do("acme", &command.UpdateOrganization{OrganizationFields: fields})
 	if got := sessionIDs(); got != "02" {
-		t.Errorf("after an address left the list, sessions %q stay", got)
+		t.Errorf("sessions after removing a break-glass address: %q", got)
 	}
 	fields.RootEmail = ""
 	l.do("acme", &command.UpdateOrganization{OrganizationFields: fields})
 	if got := sessionIDs(); got != "2" {
-		t.Errorf("after the root user's address went, sessions %q stay", got)
+		t.Errorf("sessions after removing the root address: %q", got)
 	}
 	fields.Domains = nil // existing addresses are kept even though their domain is removed
 	l.do("acme", &command.UpdateOrganization{OrganizationFields: fields})

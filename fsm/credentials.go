@@ -18,9 +18,9 @@ const (
 func putSetupLink(tx *txn, o *state.Organization, p *command.PutSetupLink) (command.Result, *directory.Error) {
 	switch {
 	case p.Hash == directory.Hash{}:
-		return command.Result{}, directory.Errorf(directory.KindInvalid, "hash", "a set-up link needs a hash")
+		return command.Result{}, directory.Errorf(directory.KindInvalid, "hash", "an enrollment link requires a hash")
 	case p.Expires <= tx.now || p.Expires > tx.now+directory.MaxEnrollmentLinkTTL:
-		return command.Result{}, directory.Errorf(directory.KindInvalid, "expires", "a set-up link works for a week at the most")
+		return command.Result{}, directory.Errorf(directory.KindInvalid, "expires", "an enrollment link must expire within one week")
 	}
 	next, refusal := loadOrInitCredentials(tx, o, p.Email, p.Handle)
 	if refusal != nil {
@@ -42,7 +42,7 @@ func putSetupLink(tx *txn, o *state.Organization, p *command.PutSetupLink) (comm
 func consumeEnrollmentLink(c *directory.Credentials, setup command.Setup, now directory.Time) *directory.Error {
 	link, valid := c.EnrollmentLink(setup.Link, now)
 	if setup.Link != (directory.Hash{}) && !valid {
-		return directory.Errorf(directory.KindStale, "link", "the set-up link was used, has expired, or newer ones were mailed")
+		return directory.Errorf(directory.KindStale, "link", "the enrollment link has already been used, has expired, or was replaced by a newer one")
 	}
 	c.Links = nil
 	if valid && setup.Next != (directory.Hash{}) {
@@ -63,11 +63,11 @@ func putPasskey(tx *txn, o *state.Organization, p *command.PutPasskey) (command.
 		return command.Result{}, refusal
 	}
 	if _, taken := tx.state.CredentialsByPasskey(p.ID); taken {
-		return command.Result{}, directory.Errorf(directory.KindConflict, "passkey", "the passkey is registered already")
+		return command.Result{}, directory.Errorf(directory.KindConflict, "passkey", "the passkey is already registered")
 	}
 	if len(next.Passkeys) >= directory.MaxPasskeys {
 		return command.Result{}, directory.Errorf(directory.KindTooLarge, "passkey",
-			"at most %d passkeys; delete one first", directory.MaxPasskeys)
+			"an account can have at most %d passkeys; delete one first", directory.MaxPasskeys)
 	}
 	passkey := p.Passkey
 	passkey.Created, passkey.LastUsed = tx.now, 0
@@ -82,13 +82,13 @@ func putPasskey(tx *txn, o *state.Organization, p *command.PutPasskey) (command.
 func validatePasskey(p *command.PutPasskey) *directory.Error {
 	switch {
 	case p.ID == "" || len(p.ID) > directory.MaxPasskeyID:
-		return directory.Errorf(directory.KindInvalid, "passkey", "a passkey's id has 1 to %d bytes", directory.MaxPasskeyID)
+		return directory.Errorf(directory.KindInvalid, "passkey", "the passkey ID must be 1 to %d bytes", directory.MaxPasskeyID)
 	case p.PublicKey == "" || len(p.PublicKey) > directory.MaxPasskeyKey:
-		return directory.Errorf(directory.KindInvalid, "passkey", "a passkey's public key has 1 to %d bytes", directory.MaxPasskeyKey)
+		return directory.Errorf(directory.KindInvalid, "passkey", "the passkey's public key must be 1 to %d bytes", directory.MaxPasskeyKey)
 	case len(p.Name) > directory.MaxPasskeyName:
-		return directory.Errorf(directory.KindInvalid, "name", "a passkey's name has at most %d characters", directory.MaxPasskeyName)
+		return directory.Errorf(directory.KindInvalid, "name", "the passkey name must be at most %d characters", directory.MaxPasskeyName)
 	case len(p.AAGUID) > maxAAGUID:
-		return directory.Errorf(directory.KindInvalid, "aaguid", "an AAGUID has %d bytes", maxAAGUID)
+		return directory.Errorf(directory.KindInvalid, "aaguid", "the AAGUID must be at most %d bytes", maxAAGUID)
 	}
 	return nil
 }
@@ -100,7 +100,7 @@ func deletePasskey(tx *txn, o *state.Organization, p *command.DeletePasskey) (co
 	}
 	index := passkeyIndex(&next, p.ID)
 	if index < 0 {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no such passkey")
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "passkey not found")
 	}
 	next.Passkeys = slices.Delete(slices.Clone(next.Passkeys), index, index+1)
 	next.Links = nil
@@ -133,17 +133,17 @@ func putRecovery(tx *txn, o *state.Organization, p *command.PutRecovery) (comman
 // account.
 func validateRecoveryCodes(tx *txn, p *command.PutRecovery) *directory.Error {
 	if len(p.Hashes) > directory.MaxRecoveryCodes {
-		return directory.Errorf(directory.KindTooLarge, "recovery", "at most %d recovery codes", directory.MaxRecoveryCodes)
+		return directory.Errorf(directory.KindTooLarge, "recovery", "an account can have at most %d recovery codes", directory.MaxRecoveryCodes)
 	}
 	for i, hash := range p.Hashes {
 		if hash == (directory.Hash{}) || slices.Contains(p.Hashes[:i], hash) {
-			return directory.Errorf(directory.KindInvalid, "recovery", "recovery codes must differ")
+			return directory.Errorf(directory.KindInvalid, "recovery", "recovery codes must be unique")
 		}
 	}
 	for _, hash := range p.Hashes {
 		holder, taken := tx.state.CredentialsByRecovery(hash)
 		if taken && (holder.Organization != tx.organizationID || holder.Email != p.Email) {
-			return directory.Errorf(directory.KindConflict, "recovery", "make other recovery codes")
+			return directory.Errorf(directory.KindConflict, "recovery", "these recovery codes cannot be used; generate new ones")
 		}
 	}
 	return nil
@@ -152,7 +152,7 @@ func validateRecoveryCodes(tx *txn, p *command.PutRecovery) *directory.Error {
 func deleteCredentials(tx *txn, o *state.Organization, p *command.DeleteCredentials) (command.Result, *directory.Error) {
 	current, ok := o.Credentials(p.Email)
 	if !ok {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "this address has neither passkey nor recovery code")
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "this email address has no passkeys or recovery codes")
 	}
 	tx.signInUser = userForCredentials(o, p.Email)
 	endLocalSessions(tx, o, current)
@@ -199,11 +199,11 @@ func looksLikeEmail(s string) bool {
 // none.
 func loadOrInitCredentials(tx *txn, o *state.Organization, email, handle string) (directory.Credentials, *directory.Error) {
 	if !looksLikeEmail(email) {
-		return directory.Credentials{}, directory.Errorf(directory.KindInvalid, "email", "this is not an e-mail address")
+		return directory.Credentials{}, directory.Errorf(directory.KindInvalid, "email", "the email address is not valid")
 	}
 	kind, user := o.AccountKind(email)
 	if kind == directory.AccountNone || kind == directory.AccountInvited && o.InvitationExpired(user, tx.now) {
-		return directory.Credentials{}, directory.Errorf(directory.KindForbidden, "email", "this address is nothing to the organization")
+		return directory.Credentials{}, directory.Errorf(directory.KindForbidden, "email", "this email address has no account in the organization")
 	}
 	if current, ok := o.Credentials(email); ok {
 		return *current, nil
@@ -213,14 +213,14 @@ func loadOrInitCredentials(tx *txn, o *state.Organization, email, handle string)
 		next.User = directory.ResourceID(strings.Clone(string(user.ID))) // clone, to avoid keeping the whole user record alive
 	}
 	if handle == "" || len(handle) > maxHandle {
-		return directory.Credentials{}, directory.Errorf(directory.KindInvalid, "handle", "a user handle has 1 to %d bytes", maxHandle)
+		return directory.Credentials{}, directory.Errorf(directory.KindInvalid, "handle", "the user handle must be 1 to %d bytes", maxHandle)
 	}
 	if _, taken := tx.state.CredentialsByHandle(handle); taken {
-		return directory.Credentials{}, directory.Errorf(directory.KindConflict, "handle", "the user handle is taken")
+		return directory.Credentials{}, directory.Errorf(directory.KindConflict, "handle", "the user handle is already in use")
 	}
 	if o.CredentialsCount() >= directory.MaxCredentials {
 		return directory.Credentials{}, directory.Errorf(directory.KindTooLarge, "",
-			"at most %d addresses of an organization have credentials", directory.MaxCredentials)
+			"an organization can have at most %d accounts with passkeys or recovery codes", directory.MaxCredentials)
 	}
 	return next, nil
 }

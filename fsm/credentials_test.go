@@ -28,12 +28,12 @@ func TestPutPasskey_validatesAndEnforcesLimit(t *testing.T) {
 		t.Errorf("credentials %+v", c)
 	}
 	for name, change := range map[string]func(*command.PutPasskey) directory.Kind{
-		"registered already": func(p *command.PutPasskey) directory.Kind { p.ID = "key-0"; return directory.KindConflict },
-		"registered elsewhere": func(p *command.PutPasskey) directory.Kind {
+		"already registered": func(p *command.PutPasskey) directory.Kind { p.ID = "key-0"; return directory.KindConflict },
+		"registered for another address": func(p *command.PutPasskey) directory.Kind {
 			p.ID, p.Email = "key-0", "b@acme.example"
 			return directory.KindConflict
 		},
-		"handle of another": func(p *command.PutPasskey) directory.Kind {
+		"handle of another account": func(p *command.PutPasskey) directory.Kind {
 			p.Email, p.Handle = "b@acme.example", "handle-a@acme.example"
 			return directory.KindConflict
 		},
@@ -51,10 +51,10 @@ func TestPutPasskey_validatesAndEnforcesLimit(t *testing.T) {
 			p.Name = strings.Repeat("x", 101)
 			return directory.KindInvalid
 		},
-		"long model":    func(p *command.PutPasskey) directory.Kind { p.AAGUID += "x"; return directory.KindInvalid },
-		"no address":    func(p *command.PutPasskey) directory.Kind { p.Email = "acme.example"; return directory.KindInvalid },
-		"no local part": func(p *command.PutPasskey) directory.Kind { p.Email = "@acme.example"; return directory.KindInvalid },
-		"nobody": func(p *command.PutPasskey) directory.Kind {
+		"long AAGUID":          func(p *command.PutPasskey) directory.Kind { p.AAGUID += "x"; return directory.KindInvalid },
+		"not an email address": func(p *command.PutPasskey) directory.Kind { p.Email = "acme.example"; return directory.KindInvalid },
+		"no local part":        func(p *command.PutPasskey) directory.Kind { p.Email = "@acme.example"; return directory.KindInvalid },
+		"unknown address": func(p *command.PutPasskey) directory.Kind {
 			p.Email = "eve@acme.example"
 			return directory.KindForbidden
 		},
@@ -102,10 +102,10 @@ func TestCredentials_areDeletedWhenEmpty(t *testing.T) {
 	}
 	l.do("acme", &command.DeletePasskey{Email: "a@acme.example", ID: "key-1"})
 	if _, ok := l.organization("acme").Credentials("a@acme.example"); ok {
-		t.Error("empty credentials are still there")
+		t.Error("empty credentials were not deleted")
 	}
 	if _, ok := l.fsm.View().CredentialsByHandle("handle-a@acme.example"); ok {
-		t.Error("the handle still finds somebody")
+		t.Error("the handle is still in the index")
 	}
 	l.do("acme", l.putPasskeyCommand("a@acme.example", 0))
 	l.checkAndRestore()
@@ -133,18 +133,18 @@ func TestPutRecovery_validatesAndReplacesCodes(t *testing.T) {
 	l.do("acme", put("a@acme.example", codes(2, 4)))
 	for n, want := range map[int]bool{1: false, 2: true, 4: true} {
 		if _, ok := l.fsm.View().CredentialsByRecovery(testHash(n)); ok != want {
-			t.Errorf("code %d finds somebody: %v", n, ok)
+			t.Errorf("code %d: found = %v", n, ok)
 		}
 	}
 	l.checkAndRestore()
 	l.do("acme", put("a@acme.example", nil))
 	if _, ok := l.organization("acme").Credentials("a@acme.example"); ok {
-		t.Error("credentials without codes and passkeys are still there")
+		t.Error("credentials without recovery codes or passkeys were not deleted")
 	}
 	l.do("acme", put("a@acme.example", codes(5)))
 	l.do("acme", &command.DeleteOrganization{})
 	if _, ok := l.fsm.View().CredentialsByRecovery(testHash(5)); ok {
-		t.Error("a code survived its organization")
+		t.Error("a recovery code still exists after its organization was deleted")
 	}
 	if got := l.messages(directory.MessageCredentials); got != "" {
 		t.Errorf("messages of a deleted organization: %q", got)
@@ -179,11 +179,11 @@ func TestCredentials_areDeletedWithTheirAccount(t *testing.T) {
 			[]command.Payload{&command.ReplaceUser{ID: "a", UserFields: userFieldsFor(address)}},
 			[]command.Payload{&command.RenameUsers{}}, []command.Payload{&command.ReplaceUser{ID: "a", UserFields: userFieldsFor(address)}}, false,
 		},
-		"handed to the provider": {
+		"converted to a SCIM user": {
 			nil, []command.Payload{&command.ConvertUsers{IDs: []directory.ResourceID{"a"}, To: directory.SourceSCIM}},
 			[]command.Payload{&command.ConvertUsers{IDs: []directory.ResourceID{"a"}, To: directory.SourceInvited}}, false,
 		},
-		"name passed on": {
+		"user name passed to another user": {
 			[]command.Payload{
 				&command.ReplaceUser{ID: "a", UserFields: userFieldsFor(address)},
 				&command.CreateUser{ID: "b", Source: directory.SourceInvited, UserFields: command.UserFields{
@@ -192,7 +192,7 @@ func TestCredentials_areDeletedWithTheirAccount(t *testing.T) {
 			},
 			[]command.Payload{&command.RenameUsers{}}, nil, false,
 		},
-		"break-glass address that became another's": {
+		"break-glass address passed to another user": {
 			[]command.Payload{setAddresses(root, address)},
 			[]command.Payload{
 				&command.DeleteUser{ID: "a"},
@@ -204,11 +204,11 @@ func TestCredentials_areDeletedWithTheirAccount(t *testing.T) {
 			nil, []command.Payload{&command.ReplaceUser{ID: "a", UserFields: command.UserFields{UserName: address, UserNameKey: address, Attributes: "{}"}}},
 			nil, true,
 		},
-		"break-glass address left the list": {
+		"break-glass address removed": {
 			[]command.Payload{&command.DeleteUser{ID: "a"}, setAddresses(root, address)},
 			[]command.Payload{setAddresses(root)}, []command.Payload{setAddresses(root, address)}, false,
 		},
-		"another root user": {
+		"root address changed": {
 			[]command.Payload{&command.DeleteUser{ID: "a"}, setAddresses(address)},
 			[]command.Payload{setAddresses(root)}, []command.Payload{setAddresses(address)}, false,
 		},
@@ -241,7 +241,7 @@ func TestCredentials_areDeletedWithTheirAccount(t *testing.T) {
 			_, code := l.fsm.View().CredentialsByRecovery(testHash(500))
 			_, handle := l.fsm.View().CredentialsByHandle("handle-" + address)
 			if found != c.wantKept || key != c.wantKept || code != c.wantKept || handle != c.wantKept {
-				t.Errorf("credentials are there: %v, by passkey %v, by code %v, by handle %v; want %v", found, key, code, handle, c.wantKept)
+				t.Errorf("credentials found by address: %v, by passkey: %v, by code: %v, by handle: %v; want %v", found, key, code, handle, c.wantKept)
 			}
 		})
 	}
@@ -268,7 +268,7 @@ func TestDeleteCredentials_endsSessions(t *testing.T) {
 		l.do("acme", &command.DeleteCredentials{Email: address})
 		for m := range addresses {
 			if _, ok := l.fsm.View().Session(testHash(m)); ok != (m > n) {
-				t.Errorf("after %s: the session of %s is there: %v", address, addresses[m], ok)
+				t.Errorf("after deleting the credentials of %s: session of %s exists = %v", address, addresses[m], ok)
 			}
 		}
 	}
@@ -288,7 +288,7 @@ func TestCountAttempt_enforcesLimitUntilExpiry(t *testing.T) {
 	for name, p := range map[string]*command.CountAttempt{
 		"no key": {Expires: end}, "many keys": {Counts: make([]command.AttemptCount, directory.MaxAttemptCounts+1), Expires: end},
 		"one key twice": twice, "no limit": count(0, 0, end), "large limit": count(0, directory.MaxAttemptLimit+1, end),
-		"past": count(0, 3, l.now), "far": count(0, 3, l.now+directory.MaxAttemptTTL+1),
+		"expiry in the past": count(0, 3, l.now), "expiry too far ahead": count(0, 3, l.now+directory.MaxAttemptTTL+1),
 	} {
 		t.Run(name, func(t *testing.T) { l.mustReject("", p, directory.KindInvalid) })
 	}
@@ -303,7 +303,7 @@ func TestCountAttempt_enforcesLimitUntilExpiry(t *testing.T) {
 	both.Counts = append(both.Counts, command.AttemptCount{Key: testHash(0), Limit: 3})
 	l.mustReject("", both, directory.KindTooLarge)
 	if _, ok := l.fsm.View().Attempt(testHash(1)); ok {
-		t.Error("a refused try counted for one of its keys")
+		t.Error("a rejected attempt was counted for one of its keys")
 	}
 	l.do("", count(0, 4, end)) // another service may use a higher limit
 	l.do("", count(1, 3, end))
@@ -311,10 +311,10 @@ func TestCountAttempt_enforcesLimitUntilExpiry(t *testing.T) {
 	l.now = end
 	l.do("", count(0, 3, end+1000))
 	if a, ok := l.fsm.View().Attempt(testHash(0)); !ok || a.Tries != 1 || a.Expires != end+1000 {
-		t.Errorf("the count does not begin anew: %+v", a)
+		t.Errorf("the counter did not restart after it expired: %+v", a)
 	}
 	if _, ok := l.fsm.View().Attempt(testHash(1)); ok {
-		t.Error("an expired count is still there")
+		t.Error("an expired counter was not deleted")
 	}
 	l.checkAndRestore()
 }
@@ -373,11 +373,11 @@ func TestPutSetupLink_linksAreSingleUseAndExpire(t *testing.T) {
 		change func(*command.PutSetupLink)
 		want   directory.Kind
 	}{
-		"outsider":  {func(p *command.PutSetupLink) { p.Email = "eve@acme.example" }, directory.KindForbidden},
-		"no hash":   {func(p *command.PutSetupLink) { p.Hash = directory.Hash{} }, directory.KindInvalid},
-		"past":      {func(p *command.PutSetupLink) { p.Expires = l.now }, directory.KindInvalid},
-		"far":       {func(p *command.PutSetupLink) { p.Expires = l.now + directory.MaxEnrollmentLinkTTL + 1 }, directory.KindInvalid},
-		"no handle": {func(p *command.PutSetupLink) { p.Handle = "" }, directory.KindInvalid},
+		"outsider":             {func(p *command.PutSetupLink) { p.Email = "eve@acme.example" }, directory.KindForbidden},
+		"no hash":              {func(p *command.PutSetupLink) { p.Hash = directory.Hash{} }, directory.KindInvalid},
+		"expiry in the past":   {func(p *command.PutSetupLink) { p.Expires = l.now }, directory.KindInvalid},
+		"expiry too far ahead": {func(p *command.PutSetupLink) { p.Expires = l.now + directory.MaxEnrollmentLinkTTL + 1 }, directory.KindInvalid},
+		"no handle":            {func(p *command.PutSetupLink) { p.Handle = "" }, directory.KindInvalid},
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := link(1)
@@ -418,7 +418,7 @@ func TestPutSetupLink_linksAreSingleUseAndExpire(t *testing.T) {
 	l.do("acme", link(9))
 	l.do("acme", &command.DeleteCredentials{Email: address})
 	if _, ok := l.organization("acme").Credentials(address); ok {
-		t.Error("there still are credentials")
+		t.Error("the credentials were not deleted")
 	}
 	l.mustReject("acme", passkeyViaLink(2, 9, 0), directory.KindStale)
 	l.checkAndRestore()

@@ -28,6 +28,6 @@ func TestErasure_keepsAnotherUsersFailedDeactivation(t *testing.T) {
 		}
 	}
 	if left := l.findMarkers(); marked != 2 || len(left) > 0 {
-		t.Errorf("%d of 2 entries are still marked; left of the erased user: %q", marked, left)
+		t.Errorf("%d of 2 entries are still marked as failed deactivations; remaining values of the erased user: %q", marked, left)
 	}
 }

@@ -21,7 +21,7 @@ func TestDomains_areVerifiedLostAndClaimedAgain(t *testing.T) {
 	l.do("acme", &command.PutDomain{Name: "new.example", Challenge: "challenge"})
 	claim := func() *directory.Domain { domain, _ := l.organization("acme").Domain("new.example"); return domain }
 	if r := l.do("acme", &command.PutDomain{Name: "new.example", Challenge: "challenge"}); r.Changed || r.Version != claim().Version {
-		t.Errorf("the same claim again: %+v", r)
+		t.Errorf("repeating the claim: %+v", r)
 	}
 	if r := l.do("acme", &command.CheckDomain{Name: "new.example", Challenge: "old", Found: true}); r.Changed || claim().State != directory.DomainPending {
 		t.Errorf("a check for another challenge: %+v", r)
@@ -46,14 +46,14 @@ func TestDomains_areVerifiedLostAndClaimedAgain(t *testing.T) {
 		l.now += 3 * oneDay
 	}
 	if claim().State != directory.DomainVerified {
-		t.Error("a domain is lost too early")
+		t.Error("the domain was marked as lost too early")
 	}
 	l.reportDNSCheck(false)
 	if org := l.acmeRecord(); claim().State != directory.DomainLost || fmt.Sprint(org.Domains) != "[acme.example]" {
 		t.Errorf("claim %+v, organization %+v", claim(), org)
 	}
 	if _, ok := l.fsm.View().OrganizationByDomain("new.example"); ok {
-		t.Error("a lost domain still leads to the organization")
+		t.Error("a lost domain still resolves to the organization")
 	}
 	wantList(t, "messages", l.outboxLines(), "5 new.example lost") // the earlier messages have expired
 	wantList(t, "audit", l.auditLines(), "domain.lost new.example", "domain.missed new.example", "domain.verified new.example", "domain.claimed new.example")
@@ -70,11 +70,11 @@ func TestDomains_belongToOneOrganization(t *testing.T) {
 		put  command.PutDomain
 		want directory.Kind
 	}{
-		"no domain":       {command.PutDomain{Name: "new", Challenge: "c"}, directory.KindInvalid},
-		"no challenge":    {command.PutDomain{Name: "new.example"}, directory.KindInvalid},
-		"long challenge":  {command.PutDomain{Name: "new.example", Challenge: strings.Repeat("c", 256)}, directory.KindInvalid},
-		"another's":       {command.PutDomain{Name: "other.example", Challenge: "c"}, directory.KindConflict},
-		"no organization": {command.PutDomain{}, directory.KindNotFound},
+		"invalid domain":                 {command.PutDomain{Name: "new", Challenge: "c"}, directory.KindInvalid},
+		"no challenge":                   {command.PutDomain{Name: "new.example"}, directory.KindInvalid},
+		"long challenge":                 {command.PutDomain{Name: "new.example", Challenge: strings.Repeat("c", 256)}, directory.KindInvalid},
+		"domain of another organization": {command.PutDomain{Name: "other.example", Challenge: "c"}, directory.KindConflict},
+		"no organization":                {command.PutDomain{}, directory.KindNotFound},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l.TB = t
@@ -99,13 +99,13 @@ func TestDomains_belongToOneOrganization(t *testing.T) {
 	l.do("other", &command.DeleteDomain{Name: "new.example"})
 	l.reportDNSCheck(true)
 	if holder, _ := l.fsm.View().OrganizationByDomain("new.example"); holder.Record().ID != "acme" {
-		t.Errorf("the domain leads to %s", holder.Record().ID)
+		t.Errorf("the domain belongs to %s, want acme", holder.Record().ID)
 	}
 
 	// When an operator's update removes the domain, its claim is deleted too.
 	l.do("acme", &command.UpdateOrganization{OrganizationFields: command.OrganizationFields{Slug: "acme", Domains: []string{"acme.example"}}})
 	if _, ok := l.organization("acme").Domain("new.example"); ok {
-		t.Error("the claim is still there")
+		t.Error("the claim was not deleted")
 	}
 	// A domain that the operator assigned does not depend on a claim, so deleting the claim keeps the domain.
 	l.do("acme", &command.PutDomain{Name: "acme.example", Challenge: "challenge"})

@@ -26,7 +26,7 @@ func TestDryRun_matchesRealCommand(t *testing.T) {
 			c.Note = &directory.SyncNote{Method: directory.SyncPost}
 			preview, after := DryRun(before, c)
 			if second, _ := DryRun(before, c); !sameResults([]command.Result{second}, []command.Result{preview}) {
-				t.Errorf("tried again: %+v, first %+v", second, preview)
+				t.Errorf("second dry run: %+v, first: %+v", second, preview)
 			}
 			if before.Digest() != digest || after == before {
 				t.Error("the dry run changed the view")
@@ -36,14 +36,14 @@ func TestDryRun_matchesRealCommand(t *testing.T) {
 			}
 			applied := l.send(c)
 			if !sameResults(applied, []command.Result{preview}) {
-				t.Errorf("tried %+v, then %+v", preview, applied[0])
+				t.Errorf("dry run: %+v, real command: %+v", preview, applied[0])
 			}
 			fork, _ := DryRun(l.fsm.View(), l.command("", &command.RaiseLevel{}))
 			if fork.Seq != applied[0].Seq+1 {
 				t.Errorf("seq %d follows %d", fork.Seq, applied[0].Seq)
 			}
 			if _, fromReal := DryRun(l.fsm.View(), l.command("", &command.RaiseLevel{})); after.OrganizationCount() != fromReal.OrganizationCount() || after.SessionCount() != fromReal.SessionCount() {
-				t.Error("the tried view is not the one that came")
+				t.Error("the view of the dry run differs from the real one")
 			}
 		})
 	}

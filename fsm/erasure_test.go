@@ -109,7 +109,7 @@ func TestErasure_leavesNoValue(t *testing.T) {
 			l.applyAsSCIMRequest(&command.DeleteUser{ID: "ann"}, "")
 			l.applyAsSCIMRequest(&command.EraseUser{ID: "ann"}, "")
 		},
-		"with the deletion": func(l *ledger) { l.applyAsSCIMRequest(&command.DeleteUser{ID: "ann", Erase: true}, "") },
+		"together with the deletion": func(l *ledger) { l.applyAsSCIMRequest(&command.DeleteUser{ID: "ann", Erase: true}, "") },
 		"after 30 days": func(l *ledger) {
 			l.applyAsSCIMRequest(&command.DeleteUser{ID: "ann"}, "")
 			l.now += directory.DeletedRetention
@@ -155,7 +155,7 @@ func TestErasure_leavesNoValue(t *testing.T) {
 			if view := l.fsm.View(); !view.IsErased("acme", "ann") || view.IsErased("other", "ann") ||
 				!view.IsErasedIdentity("acme", "", "marker-scim") || !view.IsErasedIdentity("acme", "", "", "marker1@acme.example") ||
 				view.IsErasedIdentity("other", "", "marker-scim", "marker1@acme.example") {
-				t.Error("the erasure is not remembered for exactly this organization")
+				t.Error("the erasure must be recorded for this organization and no other")
 			}
 		})
 	}
@@ -194,7 +194,7 @@ func TestErasure_coversRowsThatArriveLate(t *testing.T) {
 	}
 	l.logFailures(directory.SyncRow{Resource: "User", Name: "marker4@acme.example"})
 	if l.syncLog()[0].Name != "marker4@acme.example" {
-		t.Error("a later request for a new person at that address is not logged")
+		t.Error("a later request for a new user with the same address was not logged")
 	}
 }
 
@@ -301,10 +301,10 @@ func TestErasure_keepsRowsOfUsersWithTheSameName(t *testing.T) {
 	l.do("acme", &command.DeleteUser{ID: "first", Erase: true})
 	rows := l.syncLog()
 	if third := rows[0]; third.Name != "third@acme.example" || third.Detail != reason {
-		t.Errorf("the failure to create a namesake is now %+v", third)
+		t.Errorf("the failed request for a user with the same name is now %+v", third)
 	}
 	if !reflect.DeepEqual(rows[1], second) || second.Document == "" {
-		t.Errorf("the row of a namesake is %+v, want %+v", rows[1], second)
+		t.Errorf("the row of a user with the same name is %+v, want %+v", rows[1], second)
 	}
 }
 
@@ -326,7 +326,7 @@ func TestErasure_doesNotDependOnTheIndexOfTheSyncLog(t *testing.T) {
 		t.Fatalf("erasing an owner: %v", result.Error)
 	}
 	if err := errors.Join(view.Check(), l.fsm.View().Check()); err != nil || !reflect.DeepEqual(l.syncLog(), traces) || l.fsm.View().IsErased("acme", "ann") {
-		t.Fatalf("an erasure that did not happen has left changes: %v", err)
+		t.Fatalf("a dry run or rolled-back erasure changed the state: %v", err)
 	}
 
 	restarted := *l
@@ -338,7 +338,7 @@ func TestErasure_doesNotDependOnTheIndexOfTheSyncLog(t *testing.T) {
 		}
 	}
 	if l.fsm.View().Digest() != restarted.fsm.View().Digest() {
-		t.Error("the node that has restarted has other data")
+		t.Error("the restarted node has a different digest")
 	}
 }
 
@@ -359,10 +359,10 @@ func TestErasure_coversExpiredInvitations(t *testing.T) {
 		t.Errorf("the snapshot has %q", found)
 	}
 	if refusals := slices.Collect(l.organization("acme").Refusals()); len(refusals) != 1 {
-		t.Errorf("the refusals are %+v, want that of the person whom the identity provider took over", refusals)
+		t.Errorf("refusals = %+v, want only that of the user whom the identity provider took over", refusals)
 	}
 	if l.fsm.View().IsErasedIdentity("acme", "", "", "marker@acme.example", "bob@acme.example") {
-		t.Error("somebody whose invitation ended cannot be imported")
+		t.Error("users whose invitation ended are marked as erased, so they cannot be imported")
 	}
 }
 
@@ -392,7 +392,7 @@ func TestErasure_isNotReappliedByTheUpgrade(t *testing.T) {
 		t.Error("the upgrade has changed the sync log")
 	}
 	if !l.fsm.View().IsErased("acme", "ann") {
-		t.Error("the erasure is forgotten")
+		t.Error("the record of the erasure was lost")
 	}
 }
 
@@ -444,7 +444,7 @@ func TestFormerNames_bounded(t *testing.T) {
 	}
 	l.do("acme", &command.DeleteUser{ID: userID(0), Erase: true})
 	if view := l.fsm.View(); view.IsErasedIdentity("acme", "", "", "former-0@acme.example") || !view.IsErasedIdentity("acme", "", "", "former-1@acme.example") {
-		t.Error("not exactly the oldest name was dropped")
+		t.Error("want the oldest name to be dropped and the next one to be kept")
 	}
 }
 
@@ -454,6 +454,6 @@ func TestRetry_omitsValuesFromRememberedError(t *testing.T) {
 	first, retry := l.send(c)[0], l.send(c)[0]
 	if first.Error.Detail != `userName "user.0@acme.example" is taken by user user-0` || retry.Error.Detail != `userName "…" is taken by user user-0` ||
 		retry.Seq != first.Seq || retry.Error.Kind != first.Error.Kind || retry.Error.Field != first.Error.Field {
-		t.Errorf("first %+v, again %+v", first.Error, retry.Error)
+		t.Errorf("first %+v, retry %+v", first.Error, retry.Error)
 	}
 }

@@ -50,7 +50,7 @@ func (m *mirror) catchUp(t *testing.T, v *state.View) {
 					id, _, known = o.IDsByNumber(row.People[i])
 				}
 				if ok && !known {
-					t.Fatalf("%s at %+v is about number %d, who is nobody", row.Kind, at, row.People[i])
+					t.Fatalf("%s at %+v refers to the unknown number %d", row.Kind, at, row.People[i])
 				}
 				memberID = string(id)
 			}
@@ -156,15 +156,15 @@ func mirrorFromView(v *state.View) *mirror {
 
 func (m *mirror) diff(want *mirror) string {
 	for i, pair := range [][2]map[string]string{{m.users, want.users}, {m.groups, want.groups}, {m.members, want.members}, {m.teams, want.teams}, {m.teamRoles, want.teamRoles}, {m.connections, want.connections}} {
-		kind := [...]string{"person", "group", "member", "team", "place", "connection"}[i]
+		kind := [...]string{"person", "group", "member", "team", "team member", "connection"}[i]
 		for _, key := range slices.Sorted(maps.Keys(pair[1])) {
 			if got, ok := pair[0][key]; !ok || got != pair[1][key] {
-				return fmt.Sprintf("%s %q is %q (there: %v), want %q", kind, key, got, ok, pair[1][key])
+				return fmt.Sprintf("%s %q is %q (exists: %v), want %q", kind, key, got, ok, pair[1][key])
 			}
 		}
 		for _, key := range slices.Sorted(maps.Keys(pair[0])) {
 			if _, ok := pair[1][key]; !ok {
-				return fmt.Sprintf("%s %q is there and should not be", kind, key)
+				return fmt.Sprintf("unexpected %s %q", kind, key)
 			}
 		}
 	}
@@ -256,7 +256,7 @@ func TestFeed_reproducesStateInRareCases(t *testing.T) {
 	l.do("acme", &command.PutPhone{User: userID(0), Number: ownPhone})
 	m.catchUp(t, l.fsm.View())
 	if l.setPhonePolicy(directory.PhonePolicy{}); !before.Before(m.at) {
-		t.Error("nobody hears of a telephone number")
+		t.Error("setting a phone number produced no event")
 	}
 	updated := 0
 	for row := range l.fsm.View().Events(m.at) {
@@ -265,11 +265,11 @@ func TestFeed_reproducesStateInRareCases(t *testing.T) {
 		}
 	}
 	if updated != 1 {
-		t.Errorf("a number that does not count any more is in %d events", updated)
+		t.Errorf("got %d events for a phone number that no longer applies, want 1", updated)
 	}
 	for row := range l.fsm.View().Events(directory.EventPosition{}) {
 		if row.ID == userID(2) && row.User != nil {
-			t.Errorf("%s still has the record of somebody who is erased", row.Kind)
+			t.Errorf("%s still contains the record of an erased user", row.Kind)
 		}
 	}
 }

@@ -124,7 +124,7 @@ var ErrForeign = errors.New("entry belongs to another region or cluster")
 func (f *FSM) applyEntry(data []byte) (results []command.Result, err error) {
 	defer func() {
 		if r := recover(); r != nil {
-			err = fmt.Errorf("fault while applying: %v", r)
+			err = fmt.Errorf("panic while applying the entry: %v", r)
 		}
 	}()
 	if len(data) == 0 && f.state.Level() >= command.NinthLevel {
@@ -135,7 +135,7 @@ func (f *FSM) applyEntry(data []byte) (results []command.Result, err error) {
 		return nil, err
 	}
 	if got := (state.Identity{Region: entry.Region, Cluster: entry.Cluster}); got != f.identity {
-		return nil, fmt.Errorf("%w: it is of region %q cluster %s, this node of region %q cluster %s",
+		return nil, fmt.Errorf("%w: the entry is from region %q, cluster %s, but this node is in region %q, cluster %s",
 			ErrForeign, got.Region, got.Cluster, f.identity.Region, f.identity.Cluster)
 	}
 	f.state.Begin(entry.At)

@@ -42,10 +42,10 @@ func TestRetry_returnsFirstResult(t *testing.T) {
 			t.Errorf("%s: results %+v, want %+v", when, got, want)
 		}
 		if l.fsm.View().Seq() != seq {
-			t.Errorf("%s: a retry took a seq", when)
+			t.Errorf("%s: the retry used a new seq", when)
 		}
 	}
-	check("at once")
+	check("immediately")
 	l.fsm = cloneViaSnapshot(t, l.fsm)
 	check("after a restore")
 	l.now = first.Deadline
@@ -88,7 +88,7 @@ func TestDeadline_isRejectedIfPastOrTooFarAhead(t *testing.T) {
 			continue
 		}
 		if r := l.send(c)[0]; r.Error != nil {
-			t.Errorf("%s: the same request with a good deadline: %v", name, r.Error)
+			t.Errorf("%s: the same request with a valid deadline: %v", name, r.Error)
 		}
 	}
 }
@@ -99,7 +99,7 @@ func TestTimestamp_isMonotonic(t *testing.T) {
 	l.now -= 5_000_000
 	r := l.do("acme", createUserCommand(0))
 	if r.Created != testEpoch || l.fsm.View().At() != testEpoch {
-		t.Errorf("created at %d by a view of %d, want %d", r.Created, l.fsm.View().At(), testEpoch)
+		t.Errorf("Created = %d and the view's time is %d, want %d", r.Created, l.fsm.View().At(), testEpoch)
 	}
 }
 
@@ -122,7 +122,7 @@ func TestApplyBatch_haltsOnInvalidEntry(t *testing.T) {
 		"other cluster": {foreign(testIdentity.Region, "cluster-2"), "another region or cluster"},
 		"unknown kind":  {entry.Encode(), "kind 127 is unknown"},
 		"newer level":   {l.encode(level), "run a newer release"},
-		"no entry":      {[]byte("\x07"), "malformed"},
+		"not an entry":  {[]byte("\x07"), "malformed"},
 		"empty":         {nil, "malformed"},
 	} {
 		t.Run(name, func(t *testing.T) { assertHalts(t, cloneViaSnapshot(t, l.fsm), l.encode(good), c.data, c.want) })
@@ -138,24 +138,24 @@ func assertHalts(t *testing.T, f *FSM, good, bad []byte, want string) {
 	digest := before.Digest()
 	responses := f.ApplyBatch(toRaftLogs(7, good, bad, good))
 	if applied := responses[0].(Applied); applied.Err != nil {
-		t.Errorf("the entry before it: %v", applied.Err)
+		t.Errorf("the entry before the bad one failed: %v", applied.Err)
 	}
 	for i, response := range append(responses[1:], f.Apply(toRaftLogs(10, good)[0])) {
 		if err := response.(Applied).Err; err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), "entry 8") {
-			t.Errorf("entry %d is answered %v, want %q", i+1, err, want)
+			t.Errorf("entry %d: got error %v, want %q", i+1, err, want)
 		}
 	}
 	if len(halts) != 1 {
 		t.Errorf("halted %d times: %v", len(halts), halts)
 	}
 	if f.View() != before || f.View().Digest() != digest || f.Index() != 0 {
-		t.Error("a halted memory published something")
+		t.Error("a halted FSM published a view")
 	}
 	if _, err := f.Snapshot(); err == nil {
-		t.Error("a halted memory gives a snapshot: raft would file it under an index that was not applied")
+		t.Error("a halted FSM returned a snapshot, which raft would store under an index that was not applied")
 	}
 	if err := f.Restore(io.NopCloser(bytes.NewReader(nil))); err == nil {
-		t.Error("a halted memory takes a snapshot")
+		t.Error("a halted FSM restored a snapshot")
 	}
 }
 
@@ -178,7 +178,7 @@ func TestApply_neverPartlyAppliesDamagedEntries(t *testing.T) {
 		before := f.View()
 		f.ApplyBatch(toRaftLogs(2, data))
 		if halted && f.View() != before {
-			t.Fatalf("entry %x halts and is published", data)
+			t.Fatalf("entry %x halted the FSM but was published", data)
 		}
 		if err := f.View().Check(); err != nil {
 			t.Fatalf("entry %x: %v", data, err)
@@ -193,13 +193,13 @@ func TestApplyBatch_skipsNonCommandEntries(t *testing.T) {
 	list[1].Type = raft.LogConfiguration
 	responses := l.fsm.ApplyBatch(list)
 	if len(responses) != 2 || responses[0].(Applied).Err != nil || responses[1] != nil {
-		t.Errorf("answers %+v", responses)
+		t.Errorf("responses %+v", responses)
 	}
 	if l.fsm.Index() != 21 {
 		t.Errorf("index is %d, want 21", l.fsm.Index())
 	}
 	if got := l.fsm.ApplyBatch(nil); len(got) != 0 || l.fsm.Index() != 21 {
-		t.Error("an empty batch did something")
+		t.Error("an empty batch returned responses or changed the index")
 	}
 }
 
@@ -215,18 +215,18 @@ func TestRestore_rejectsForeignOrTruncatedSnapshot(t *testing.T) {
 	digest := f.View().Digest()
 	for n := range len(data) {
 		if err := f.Restore(io.NopCloser(bytes.NewReader(data[:n]))); err == nil {
-			t.Fatalf("a snapshot cut to %d of %d bytes is restored", n, len(data))
+			t.Fatalf("a snapshot truncated to %d of %d bytes was restored", n, len(data))
 		}
 	}
 	if f.View().Digest() != digest || f.Restores() != 0 {
-		t.Error("a refused snapshot left something behind")
+		t.Error("a rejected snapshot changed the state")
 	}
 	got, err := Verify(bytes.NewReader(data), testIdentity)
 	if err != nil || got.Digest() != l.fsm.View().Digest() {
 		t.Errorf("verify: %v", err)
 	}
 	if _, err := Verify(bytes.NewReader(data[:len(data)-1]), testIdentity); err == nil {
-		t.Error("verify takes half a backup")
+		t.Error("Verify accepted a truncated backup")
 	}
 }
 
@@ -239,7 +239,7 @@ func TestPersist_cancelsSinkOnWriteError(t *testing.T) {
 	full := errors.New("disk full")
 	s := &brokenSink{err: full}
 	if err := snapshot.Persist(s); !errors.Is(err, full) || !s.canceled || s.closed {
-		t.Errorf("error %v, cancelled %v, closed %v", err, s.canceled, s.closed)
+		t.Errorf("error %v, canceled %v, closed %v", err, s.canceled, s.closed)
 	}
 }
 

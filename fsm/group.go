@@ -11,13 +11,13 @@ import (
 
 func createGroup(tx *txn, o *state.Organization, p *command.CreateGroup) (command.Result, *directory.Error) {
 	if !p.Source.Valid() || p.Source == directory.SourceJIT {
-		return command.Result{}, directory.Errorf(directory.KindInvalid, "source", "there is no source %d", p.Source)
+		return command.Result{}, directory.Errorf(directory.KindInvalid, "source", "invalid source %d", p.Source)
 	}
 	if o.IDInUse(p.ID) {
-		return command.Result{}, directory.Errorf(directory.KindConflict, "id", "id %s is taken", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindConflict, "id", "ID %s is already in use", p.ID)
 	}
 	if _, replaced := o.GroupByOrigin(p.ID); replaced {
-		return command.Result{}, directory.Errorf(directory.KindConflict, "id", "another group has the place of group %s", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindConflict, "id", "another group has replaced group %s", p.ID)
 	}
 	if refusal := checkGroupNameAvailable(tx, o, &p.GroupFields, p.ID); refusal != nil {
 		return command.Result{}, refusal
@@ -41,11 +41,11 @@ func createGroup(tx *txn, o *state.Organization, p *command.CreateGroup) (comman
 
 func updateGroup(tx *txn, o *state.Organization, p *command.UpdateGroup) (command.Result, *directory.Error) {
 	if p.Mode > command.MembersReplace {
-		return command.Result{}, directory.Errorf(directory.KindInvalid, "members", "members mode %d is unknown", p.Mode)
+		return command.Result{}, directory.Errorf(directory.KindInvalid, "members", "unknown members mode %d", p.Mode)
 	}
 	old, ok := o.Group(p.ID)
 	if !ok {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no group %q", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "group %q not found", p.ID)
 	}
 	if refusal := checkVersion(p.ExpectVersion, old.Version); refusal != nil {
 		return command.Result{}, refusal
@@ -63,7 +63,7 @@ func updateGroup(tx *txn, o *state.Organization, p *command.UpdateGroup) (comman
 		return command.Result{}, refusal
 	}
 	if _, containsItself := slices.BinarySearch(change.add, old.Number); containsItself {
-		return command.Result{}, directory.Errorf(directory.KindInvalid, "members", "a group cannot be its own member")
+		return command.Result{}, directory.Errorf(directory.KindInvalid, "members", "a group cannot be a member of itself")
 	}
 	changed := tx.changeMembers(o, old.Number, p.Mode, change)
 	tx.dropStagedChange(o, change.staged)
@@ -130,7 +130,7 @@ func (tx *txn) addMember(o *state.Organization, group, member directory.Number) 
 func deleteGroup(tx *txn, o *state.Organization, p *command.DeleteGroup) (command.Result, *directory.Error) {
 	group, ok := o.Group(p.ID)
 	if !ok {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no group %q", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "group %q not found", p.ID)
 	}
 	if refusal := checkVersion(p.ExpectVersion, group.Version); refusal != nil {
 		return command.Result{}, refusal
@@ -216,7 +216,7 @@ func resolveMemberChange(o *state.Organization, add, remove []directory.Resource
 	}
 	var ok bool
 	if change.staged, ok = o.StagedChange(staged); !ok {
-		return memberChange{}, directory.Errorf(directory.KindStale, "members", "the change was not sent, or is too old; send it again")
+		return memberChange{}, directory.Errorf(directory.KindStale, "members", "the staged change was not found or has expired; send it again")
 	}
 	for _, part := range change.staged.Parts {
 		change.remove = append(change.remove, part.Remove...)
@@ -238,7 +238,7 @@ func knownNumbers(o *state.Organization, ids []directory.ResourceID) []directory
 func memberNumbers(o *state.Organization, ids []directory.ResourceID) ([]directory.Number, *directory.Error) {
 	numbers, unknown := o.Numbers(ids)
 	if len(unknown) > 0 {
-		return nil, directory.Errorf(directory.KindInvalid, "members", "there is no user or group %q in this organization", unknown[0])
+		return nil, directory.Errorf(directory.KindInvalid, "members", "user or group %q not found in this organization", unknown[0])
 	}
 	slices.Sort(numbers)
 	return slices.Compact(numbers), nil

@@ -40,7 +40,7 @@ func TestGroups_shareNameIfExternalIDsDiffer(t *testing.T) {
 		return ids
 	}
 	if got := ids(); !slices.Equal(got, []directory.ResourceID{"a", "b"}) {
-		t.Errorf("groups of the name: %q", got)
+		t.Errorf("groups with that name: %q", got)
 	}
 	l.do("acme", &command.DeleteGroup{ID: "a"})
 	l.do("acme", rename("b", ""))

@@ -29,7 +29,7 @@ var importSteps = map[command.Kind]applyFunc{
 
 func runImport(tx *txn, p *command.Import) (command.Result, *directory.Error) {
 	if len(p.Steps) > command.MaxImportSteps {
-		return command.Result{}, directory.Errorf(directory.KindTooLarge, "", "at most %d steps at a time", command.MaxImportSteps)
+		return command.Result{}, directory.Errorf(directory.KindTooLarge, "", "an import command can have at most %d steps", command.MaxImportSteps)
 	}
 	tx.importing = true
 	var total command.Result
@@ -52,7 +52,7 @@ func runImport(tx *txn, p *command.Import) (command.Result, *directory.Error) {
 
 func (tx *txn) applyImportStep(step command.Payload) (command.Result, *directory.Error) {
 	if step == nil || importSteps[step.Kind()] == nil {
-		return command.Result{}, directory.Errorf(directory.KindInvalid, "", "this is no step of an import")
+		return command.Result{}, directory.Errorf(directory.KindInvalid, "", "this command is not allowed in an import")
 	}
 	return importSteps[step.Kind()](tx, step)
 }
@@ -63,13 +63,13 @@ func (tx *txn) applyImportStep(step command.Payload) (command.Result, *directory
 // instead.
 func (tx *txn) checkImportConflicts(o *state.Organization, p *command.CreateUser) *directory.Error {
 	if tx.importing && tx.state.ImportedAnywhere(p.ID) {
-		return directory.Errorf(directory.KindConflict, "id", "id %s is taken", p.ID)
+		return directory.Errorf(directory.KindConflict, "id", "ID %s is already in use", p.ID)
 	}
 	if p.Source != directory.SourceSCIM {
 		return nil
 	}
 	if user, awaited := o.UserAwaitingSCIM(p.UserNameKey, p.Emails); awaited {
-		return directory.Errorf(directory.KindConflict, "userName", "user %s was imported with this name or address", user.ID)
+		return directory.Errorf(directory.KindConflict, "userName", "user %s was already imported with this user name or email address", user.ID)
 	}
 	return nil
 }
@@ -100,14 +100,14 @@ func putSCIMID(tx *txn, o *state.Organization, p *command.PutSCIMID) (command.Re
 		return command.Result{}, refusal
 	}
 	if _, ok := o.Number(p.ID); !ok {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no user or group %q", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "user or group %q not found", p.ID)
 	}
 	_, isGroup := o.Group(p.ID)
 	if holder, taken := o.BySCIMID(isGroup, p.SCIMID); taken && holder != p.ID || o.IDInUse(directory.ResourceID(p.SCIMID)) && p.SCIMID != string(p.ID) {
-		return command.Result{}, directory.Errorf(directory.KindConflict, "scim_id", "SCIM id %q is taken", p.SCIMID)
+		return command.Result{}, directory.Errorf(directory.KindConflict, "scim_id", "SCIM ID %q is already in use", p.SCIMID)
 	}
 	if _, importedHere := o.Imported(p.ID); !importedHere && tx.state.ImportedAnywhere(p.ID) {
-		return command.Result{}, directory.Errorf(directory.KindConflict, "id", "id %s is taken", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindConflict, "id", "ID %s is already in use", p.ID)
 	}
 	state.Imports.Put(o, &directory.Imported{Organization: tx.organizationID, ID: p.ID, Group: isGroup, SCIMID: p.SCIMID})
 	return tx.changedResult(tx.now), nil
@@ -125,10 +125,10 @@ func putSCIMPath(tx *txn, o *state.Organization, p *command.PutSCIMPath) (comman
 func putLink(tx *txn, o *state.Organization, p *command.PutLink) (command.Result, *directory.Error) {
 	connection, ok := o.Connection(p.Connection)
 	if !ok {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no connection %q", p.Connection)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "connection %q not found", p.Connection)
 	}
 	if user, ok := o.User(p.User); !ok || user.Source == directory.SourceRoot {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no user %q", p.User)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "user %q not found", p.User)
 	}
 	linked, refusal := linkIdentity(tx, o, &directory.Link{Connection: p.Connection, Issuer: connection.Issuer, Subject: p.Subject, User: p.User, Unverified: p.Unverified})
 	if !linked {

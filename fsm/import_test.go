@@ -33,15 +33,15 @@ func TestImport(t *testing.T) {
 	}})
 	o := l.organization("acme")
 	if _, created := o.User(userID(4)); result.Version != 11 || created {
-		t.Errorf("%+v: it did not end before the step that is refused", result)
+		t.Errorf("%+v: the import did not stop at the rejected step", result)
 	}
 	if _, open := o.Invitation(userID(1)); open || l.fsm.View().MessageCount() != messages {
-		t.Error("somebody is invited or mailed")
+		t.Error("the import opened an invitation or queued an email")
 	}
 	reader := newMirror()
 	reader.catchUp(t, l.fsm.View())
 	if len(reader.users) != 4 || len(reader.teams) != 2 || len(reader.members) != 2 || len(reader.teamRoles) != 3 {
-		t.Errorf("the feed told %+v", reader)
+		t.Errorf("state built from the feed: %+v", reader)
 	}
 
 	l.mustReject("acme", &command.Import{Steps: []command.Payload{&command.DeleteUser{ID: userID(1)}}}, directory.KindInvalid)

@@ -25,7 +25,7 @@ func (tx *txn) findReplacedUsers(o *state.Organization, p *command.CreateUser) (
 		replaces = replaces && holder.Source == directory.SourceSCIM && !holder.Active
 		if action := tx.recentDeprovisioning(o, p.UserNameKey); !p.Confirmed && (replaces || action != "") {
 			return nil, directory.Errorf(directory.KindConflict, "confirm",
-				"the identity provider %s this person recently: only an owner may invite them again, and must confirm it", cmp.Or(action, "deactivated"))
+				"the identity provider recently %s this user; only an owner can invite them again, and must confirm the invitation", cmp.Or(action, "deactivated"))
 		}
 		if replaces {
 			return []*directory.User{holder}, nil
@@ -116,7 +116,7 @@ func (tx *txn) invitationGrants(o *state.Organization, p *command.Invitation) ([
 	case p.Expires != 0 && p.Expires <= tx.now:
 		return nil, pastExpiryError()
 	case len(p.Grants) > directory.MaxGrantsBatch:
-		return nil, directory.Errorf(directory.KindTooLarge, "teams", "at most %d memberships and roles at a time", directory.MaxGrantsBatch)
+		return nil, directory.Errorf(directory.KindTooLarge, "teams", "an invitation can include at most %d team memberships and roles", directory.MaxGrantsBatch)
 	}
 	grants := make([]*directory.Grant, len(p.Grants))
 	for i, g := range p.Grants {
@@ -131,16 +131,16 @@ func (tx *txn) invitationGrants(o *state.Organization, p *command.Invitation) ([
 func sendInvitation(tx *txn, o *state.Organization, p *command.SendInvitation) (command.Result, *directory.Error) {
 	user, ok := o.User(p.ID)
 	if !ok {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no user %q", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "user %q not found", p.ID)
 	}
 	current, pending := o.Invitation(p.ID)
 	switch {
 	case !pending:
-		return command.Result{}, directory.Errorf(directory.KindConflict, "", "user %s has no open invitation: they came, or were not invited", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindConflict, "", "user %s has no pending invitation; they have already accepted it or were never invited", p.ID)
 	case p.Expires != 0 && p.Expires <= tx.now:
 		return command.Result{}, pastExpiryError()
 	case p.ExpectSent != 0 && p.ExpectSent != current.Sent:
-		return command.Result{}, directory.Errorf(directory.KindStale, "", "the link was mailed again meanwhile")
+		return command.Result{}, directory.Errorf(directory.KindStale, "", "a newer invitation link has already been sent")
 	}
 	next := *current
 	next.Sent = tx.now
@@ -155,5 +155,5 @@ func sendInvitation(tx *txn, o *state.Organization, p *command.SendInvitation) (
 }
 
 func pastExpiryError() *directory.Error {
-	return directory.Errorf(directory.KindInvalid, "expires_at", "this date is in the past: choose a later one")
+	return directory.Errorf(directory.KindInvalid, "expires_at", "the date is in the past; choose a later date")
 }

@@ -90,7 +90,7 @@ func TestInvitations_expiryRemovesOnlyUsersWhoDidNotAccept(t *testing.T) {
 			l.wantAccess("ada", "member", "payments administrator")
 			acceptInvitation(l)
 			if l.hasOpenInvitation("ada") || !l.hasOpenInvitation("bob") {
-				t.Fatal("the invitation of somebody who came is open, or another one is not")
+				t.Fatal("want the accepted invitation closed and the other one still open")
 			}
 			l.now += 60*minute - 1
 			l.do("acme", &command.CloseSession{})
@@ -124,11 +124,11 @@ func TestInvitations_expireBeforeTheyAreSwept(t *testing.T) {
 	session.User, passkey.Email = late, fmt.Sprintf("user.%s@acme.example", late[len("user-"):])
 	results := l.send(l.command("acme", session), l.command("acme", passkey))
 	if _, ok := l.organization("acme").User(late); !ok {
-		t.Fatal("the entry swept all of them: the test shows nothing")
+		t.Fatal("the entry swept all invitations, so the test proves nothing")
 	}
 	for _, r := range results {
 		if directory.KindOf(r.Err()) != directory.KindForbidden {
-			t.Errorf("somebody came after the end: %+v", r)
+			t.Errorf("an expired invitation was accepted: %+v", r)
 		}
 	}
 }
@@ -176,7 +176,7 @@ func TestInvitations_rejectInvalidCommands(t *testing.T) {
 			test.change(p)
 			l.mustReject("acme", p, test.kind)
 			if o := l.organization("acme"); o.GrantCount() != 0 || o.UserCount(directory.SourceInvited) != 0 {
-				t.Error("a refusal wrote")
+				t.Error("a rejected command changed the state")
 			}
 		})
 	}
@@ -200,7 +200,7 @@ func TestSendInvitation(t *testing.T) {
 	l.do("acme", resend)
 	l.mustReject("acme", resend, directory.KindStale)
 	if countEmails() != 2 {
-		t.Errorf("%d mails, want the first and one more", countEmails())
+		t.Errorf("got %d emails, want the original and one resend", countEmails())
 	}
 	l.mustReject("acme", &command.SendInvitation{ID: "ada", Expires: l.now}, directory.KindInvalid)
 	l.mustReject("acme", &command.SendInvitation{ID: "nobody"}, directory.KindNotFound)
@@ -231,7 +231,7 @@ func TestInvitations_areReplacedByProvisionedUser(t *testing.T) {
 			l.do("acme", test.provisioned)
 			l.wantAccess("new", test.want...)
 			if _, exists := l.organization("acme").User("ada"); exists != (name == "another") {
-				t.Errorf("the invited person is there: %t", exists)
+				t.Errorf("invited user exists = %t", exists)
 			}
 			l.now += 60 * minute
 			l.do("acme", &command.CloseSession{})
@@ -254,7 +254,7 @@ func TestInvitations_areReplacedOnlyWhileOpen(t *testing.T) {
 	l.wantAccess("new", "member", "payments administrator", "support member")
 	l.mustReject("acme", createUserWithEmail("newer", directory.SourceSCIM, "ada@acme.example"), directory.KindConflict)
 	if count := l.organization("acme").UserCount(directory.SourceInvited); count != 1 {
-		t.Errorf("%d invited people are left, want bob", count)
+		t.Errorf("%d invited users are left, want only bob", count)
 	}
 }
 
@@ -292,7 +292,7 @@ func TestInvitations_needConfirmationAfterDeprovisioning(t *testing.T) {
 			l.do("acme", reinvite)
 			l.wantAccess("again", "member", "payments administrator")
 			if _, ok := l.organization("acme").DeletedUser("ada"); !ok {
-				t.Error("the person before cannot be restored")
+				t.Error("the previous user cannot be restored")
 			}
 			l.do("acme", createUserWithEmail("back", directory.SourceSCIM, "ada@acme.example"))
 			l.wantAccess("back", "member", "payments administrator")
@@ -307,7 +307,7 @@ func TestInvitations_doNotExistBelowLevel4(t *testing.T) {
 	l.do("acme", createUserWithEmail("ada", directory.SourceInvited, "ada@acme.example"))
 	l.mustReject("acme", createUserWithEmail("new", directory.SourceSCIM, "ada@acme.example"), directory.KindConflict)
 	if l.hasOpenInvitation("ada") {
-		t.Error("there is an invitation")
+		t.Error("an invitation exists below level 4")
 	}
 	l.do("", &command.RaiseLevel{Level: command.FourthLevel})
 	l.mustReject("acme", createUserWithEmail("new", directory.SourceSCIM, "ada@acme.example"), directory.KindConflict)

@@ -17,17 +17,17 @@ func createKey(tx *txn, p *command.CreateKey) (command.Result, *directory.Error)
 		return command.Result{}, refusal
 	}
 	if _, ok := tx.state.Organization(key.Organization); !ok && key.Organization != "" {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no organization %q", key.Organization)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "organization %q not found", key.Organization)
 	}
 	// A request that was in flight when its API key was revoked must not be able to create another key.
 	if strings.HasPrefix(tx.actor, directory.ActorKeyPrefix) && tx.state.Level() >= command.TenthLevel {
 		if _, exists := tx.state.KeyOfActor(key.Organization, tx.actor); !exists {
-			return command.Result{}, directory.Errorf(directory.KindUnauthenticated, "", "the key of this request was revoked")
+			return command.Result{}, directory.Errorf(directory.KindUnauthenticated, "", "the API key used for this request has been revoked")
 		}
 	}
 	_, idTaken := tx.state.Key(key.Organization, key.ID)
 	if _, hashTaken := tx.state.KeyByHash(key.Hash); idTaken || hashTaken {
-		return command.Result{}, directory.Errorf(directory.KindConflict, "", "the key exists")
+		return command.Result{}, directory.Errorf(directory.KindConflict, "", "the key already exists")
 	}
 	count := 0
 	var expired []*directory.Key
@@ -40,7 +40,7 @@ func createKey(tx *txn, p *command.CreateKey) (command.Result, *directory.Error)
 		}
 	}
 	if count >= directory.MaxKeys {
-		return command.Result{}, directory.Errorf(directory.KindTooLarge, "", "there are %d already; revoke one first", directory.MaxKeys)
+		return command.Result{}, directory.Errorf(directory.KindTooLarge, "", "the limit of %d has been reached; revoke one first", directory.MaxKeys)
 	}
 	for _, other := range expired {
 		state.Keys.Delete(tx.state, other)
@@ -54,10 +54,10 @@ func openKey(tx *txn, p *command.OpenKey) (command.Result, *directory.Error) {
 	key, ok := tx.state.Key(tx.organizationID, p.ID)
 	switch {
 	case !ok || key.Expired(tx.now) || key.Kind == directory.KeyAPI:
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no key %q", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "key %q not found", p.ID)
 	case key.Opened == 0:
 	case key.Kind == directory.KeyConsoleLink:
-		return command.Result{}, directory.Errorf(directory.KindReplayed, "", "the link was used before")
+		return command.Result{}, directory.Errorf(directory.KindReplayed, "", "the link has already been used")
 	default:
 		return command.Result{Created: key.Created}, nil
 	}
@@ -74,7 +74,7 @@ func openKey(tx *txn, p *command.OpenKey) (command.Result, *directory.Error) {
 func deleteKey(tx *txn, p *command.DeleteKey) (command.Result, *directory.Error) {
 	key, ok := tx.state.Key(tx.organizationID, p.ID)
 	if !ok {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no key %q", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "key %q not found", p.ID)
 	}
 	state.Keys.Delete(tx.state, key)
 	tx.audit("key.deleted", string(p.ID), key.Name, auditDiff(tx, key, nil, keyValues)...)

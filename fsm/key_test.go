@@ -29,12 +29,12 @@ func TestKeys(t *testing.T) {
 	l.do("", l.newKeyCommand("a", 3, directory.KeyAPI)) // the region's keys have a separate namespace
 
 	for change, modify := range map[string]func(*command.CreateKey){
-		"no right":          func(k *command.CreateKey) { k.Rights = nil },
-		"no name":           func(k *command.CreateKey) { k.Name = "" },
-		"no end":            func(k *command.CreateKey) { k.Expires = 0 },
-		"an end far away":   func(k *command.CreateKey) { k.Expires += directory.MaxKeyLifetime },
-		"limits within one": func(k *command.CreateKey) { k.Organizations = []directory.OrganizationID{"acme"} },
-		"an unknown kind":   func(k *command.CreateKey) { k.For = 9 },
+		"no permission":                func(k *command.CreateKey) { k.Rights = nil },
+		"no name":                      func(k *command.CreateKey) { k.Name = "" },
+		"no expiry":                    func(k *command.CreateKey) { k.Expires = 0 },
+		"expiry too far in the future": func(k *command.CreateKey) { k.Expires += directory.MaxKeyLifetime },
+		"organization list on an organization's key": func(k *command.CreateKey) { k.Organizations = []directory.OrganizationID{"acme"} },
+		"an unknown kind": func(k *command.CreateKey) { k.For = 9 },
 	} {
 		invalid := l.newKeyCommand("b", 2, directory.KeyAPI)
 		modify(invalid)
@@ -52,7 +52,7 @@ func TestKeys(t *testing.T) {
 	l.do("acme", &command.DeleteKey{ID: "a"})
 	l.mustReject("acme", &command.DeleteKey{ID: "a"}, directory.KindNotFound)
 	if _, ok := l.fsm.View().Key("", "a"); !ok {
-		t.Error("the region's key went with the organization's")
+		t.Error("deleting the organization's key also deleted the region's key")
 	}
 	l.do("acme", l.newKeyCommand("c", 4, directory.KeySetupLink))
 	l.do("acme", &command.DeleteOrganization{})
@@ -71,14 +71,14 @@ func TestOpenKey_onlySetupLinksAreReusable(t *testing.T) {
 	l.do("", &command.OpenKey{ID: "once", Expires: end})
 	l.mustReject("", &command.OpenKey{ID: "once", Expires: end + hour}, directory.KindReplayed)
 	if key, _ := l.fsm.View().Key("", "once"); key.Opened == 0 || key.Expires != end {
-		t.Errorf("opened at %d, ends at %d, want %d", key.Opened, key.Expires, end)
+		t.Errorf("opened at %d, expires at %d, want %d", key.Opened, key.Expires, end)
 	}
 	l.do("acme", l.newKeyCommand("guest", 2, directory.KeySetupLink))
 	created, _ := l.fsm.View().Key("acme", "guest")
 	l.do("acme", &command.OpenKey{ID: "guest", Expires: end})
 	l.do("acme", &command.OpenKey{ID: "guest", Expires: end})
 	if key, _ := l.fsm.View().Key("acme", "guest"); key.Opened == 0 || key.Expires != created.Expires {
-		t.Errorf("opened at %d, ends at %d, want %d", key.Opened, key.Expires, created.Expires)
+		t.Errorf("opened at %d, expires at %d, want %d", key.Opened, key.Expires, created.Expires)
 	}
 	l.do("acme", l.newKeyCommand("program", 3, directory.KeyAPI))
 	l.mustReject("acme", &command.OpenKey{ID: "program", Expires: end}, directory.KindNotFound)

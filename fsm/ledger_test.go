@@ -61,10 +61,10 @@ func (l *ledger) mustReject(org directory.OrganizationID, p command.Payload, kin
 		l.Errorf("%s: result %+v, want %s", p.Kind(), r, kind)
 	}
 	if r.Changed || r.Version != 0 {
-		l.Errorf("%s: a refusal says that it changed something: %+v", p.Kind(), r)
+		l.Errorf("%s: a rejected command reports a change: %+v", p.Kind(), r)
 	}
 	if before.SessionCount() != l.fsm.View().SessionCount() || before.OrganizationCount() != l.fsm.View().OrganizationCount() {
-		l.Errorf("%s: a refusal wrote", p.Kind())
+		l.Errorf("%s: a rejected command changed the state", p.Kind())
 	}
 }
 

@@ -26,11 +26,11 @@ func retainDeletedUser(tx *txn, o *state.Organization, user *directory.User, gro
 func restoreUser(tx *txn, o *state.Organization, p *command.RestoreUser) (command.Result, *directory.Error) {
 	deleted, ok := o.DeletedUser(p.ID)
 	if !ok {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no deleted user %q", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "deleted user %q not found", p.ID)
 	}
 	if holder, taken := o.UserByName(deleted.User.UserNameKey); taken {
 		return command.Result{}, directory.Errorf(directory.KindConflict, "userName",
-			"somebody else has the user name %q by now (%s): rename them first", deleted.User.UserName, holder.ID)
+			"the user name %q now belongs to user %s; rename that user first", deleted.User.UserName, holder.ID)
 	}
 	if refusal := tx.checkRootAddressReserved(o, nil, deleted.User); refusal != nil {
 		return command.Result{}, refusal
@@ -54,7 +54,7 @@ func restoreUser(tx *txn, o *state.Organization, p *command.RestoreUser) (comman
 func eraseUser(tx *txn, o *state.Organization, p *command.EraseUser) (command.Result, *directory.Error) {
 	deleted, ok := o.DeletedUser(p.ID)
 	if !ok {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no deleted user %q", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "deleted user %q not found", p.ID)
 	}
 	tx.state.EraseDeleted(o, deleted)
 	tx.subject = userSubject(deleted.User, "")
@@ -82,7 +82,7 @@ func convertUsers(tx *txn, o *state.Organization, p *command.ConvertUsers) (comm
 // validateConversion rejects unknown users, the root user, and a source that users cannot be converted to.
 func validateConversion(o *state.Organization, ids []directory.ResourceID, to directory.Source) *directory.Error {
 	if len(ids) > directory.MaxConvert {
-		return directory.Errorf(directory.KindTooLarge, "ids", "at most %d users at a time", directory.MaxConvert)
+		return directory.Errorf(directory.KindTooLarge, "ids", "at most %d users can be converted in one request", directory.MaxConvert)
 	}
 	if to != directory.SourceSCIM && to != directory.SourceInvited {
 		return directory.Errorf(directory.KindInvalid, "to", "users cannot be converted to source %d", to)
@@ -90,10 +90,10 @@ func validateConversion(o *state.Organization, ids []directory.ResourceID, to di
 	for _, id := range ids {
 		user, ok := o.User(id)
 		if !ok {
-			return directory.Errorf(directory.KindInvalid, "ids", "there is no user %q in this organization", id)
+			return directory.Errorf(directory.KindInvalid, "ids", "user %q not found in this organization", id)
 		}
 		if user.Source == directory.SourceRoot {
-			return directory.Errorf(directory.KindInvalid, "ids", "user %q is the root user, which cannot be converted", id)
+			return directory.Errorf(directory.KindInvalid, "ids", "user %q is the root user and cannot be converted", id)
 		}
 	}
 	return nil
@@ -172,5 +172,5 @@ func renameCollisionError(collisions []directory.RenameCollision) *directory.Err
 	if more := len(collisions) - len(list); more > 0 {
 		text += fmt.Sprintf(" and %d more", more)
 	}
-	return directory.Errorf(directory.KindConflict, "userName", "%d names collide: %s", len(collisions), text)
+	return directory.Errorf(directory.KindConflict, "userName", "%d user names conflict: %s", len(collisions), text)
 }

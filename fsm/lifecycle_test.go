@@ -47,12 +47,12 @@ func TestRestoreUser(t *testing.T) {
 	restored := l.do("acme", &command.RestoreUser{ID: userID(0)})
 	after, ok := l.organization("acme").User(userID(0))
 	if !ok {
-		t.Fatal("the user is not back")
+		t.Fatal("the user was not restored")
 	}
 	want := *before
 	want.Version, want.Modified = restored.Seq, l.now
 	if fmt.Sprint(*after) != fmt.Sprint(want) || restored.Created != before.Created {
-		t.Errorf("the user is back as %+v, want %+v", *after, want)
+		t.Errorf("restored user = %+v, want %+v", *after, want)
 	}
 	l.wantMembers("stays", userID(0), userID(1))
 	if g, _ := l.organization("acme").Group("stays"); g.Version != restored.Seq {
@@ -80,12 +80,12 @@ func TestDeletedUsers_expire(t *testing.T) {
 		l.now += directory.DeletedRetention - 1
 		l.do("acme", &command.CloseSession{})
 		if got := state.DeletedUsers.Count(l.organization("acme")); got != 1 {
-			t.Errorf("policy %s: %d deleted users before the time, want 1", policy, got)
+			t.Errorf("policy %s: %d deleted users before expiry, want 1", policy, got)
 		}
 		l.now++
 		l.do("acme", &command.CloseSession{})
 		if got := state.DeletedUsers.Count(l.organization("acme")); got != want {
-			t.Errorf("policy %s: %d deleted users after the time, want %d", policy, got, want)
+			t.Errorf("policy %s: %d deleted users after expiry, want %d", policy, got, want)
 		}
 	}
 }
@@ -104,7 +104,7 @@ func TestConvertUsers_rules(t *testing.T) {
 	l.mustReject("acme", to(directory.SourceSCIM, "invited", "nobody"), directory.KindInvalid)
 	l.mustReject("acme", to(directory.SourceSCIM, make([]directory.ResourceID, directory.MaxConvert+1)...), directory.KindTooLarge)
 	if n := l.organization("acme").UserCount(directory.SourceInvited); n != 1 {
-		t.Errorf("%d invited users after refusals, want 1", n)
+		t.Errorf("%d invited users after the rejected commands, want 1", n)
 	}
 	scim, _ := l.organization("acme").User(userID(0))
 	result := l.do("acme", to(directory.SourceSCIM, "invited", userID(0), "invited"))
@@ -115,11 +115,11 @@ func TestConvertUsers_rules(t *testing.T) {
 		t.Errorf("users are %+v and %+v", converted, untouched)
 	}
 	if r := l.do("acme", to(directory.SourceSCIM, "invited")); r.Changed {
-		t.Error("a conversion of the converted changed something")
+		t.Error("converting an already converted user reported a change")
 	}
 	l.do("acme", to(directory.SourceInvited, "invited"))
 	if err := l.fsm.View().Check(); err != nil || o.UserCount(directory.SourceSCIM) != 2 {
-		t.Errorf("%d users of SCIM (%v)", o.UserCount(directory.SourceSCIM), err)
+		t.Errorf("%d SCIM users (%v)", o.UserCount(directory.SourceSCIM), err)
 	}
 }
 

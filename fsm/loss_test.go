@@ -64,7 +64,7 @@ func (l *ledger) teamCount(i int) int {
 	before := l.fsm.View().Digest()
 	l.fsm = cloneViaSnapshot(l, l.fsm)
 	if l.fsm.View().Digest() != before {
-		l.Error("a restored memory has another digest")
+		l.Error("the digest changed after restoring from a snapshot")
 	}
 	o := l.organization("acme")
 	user, _ := o.User(userID(i))
@@ -79,13 +79,13 @@ func TestGuard_notifiesOncePerLoss(t *testing.T) {
 		l.removeFromStaff(i)
 	}
 	if l.lossEmailCount() != 0 {
-		t.Fatal("told of ten people, which the guard lets pass")
+		t.Fatal("got an email for ten users, which does not exceed the threshold")
 	}
 	for i := 10; i < 30; i++ {
 		l.removeFromStaff(i)
 	}
 	if l.lossEmailCount() != 1 {
-		t.Errorf("%d mails about one loss", l.lossEmailCount())
+		t.Errorf("got %d emails for one loss, want 1", l.lossEmailCount())
 	}
 	l = newLossLedger(t, 50)
 	for i := range 20 { // never more than ten in an hour
@@ -93,12 +93,12 @@ func TestGuard_notifiesOncePerLoss(t *testing.T) {
 		l.removeFromStaff(i)
 	}
 	if l.lossEmailCount() != 0 {
-		t.Error("told of what came slowly")
+		t.Error("got an email for removals that were spread over time")
 	}
 	l = newLossLedger(t, 50)
 	l.do("acme", &command.DeleteGroup{ID: "staff"}) // by the operator, not the identity provider
 	if _, lost := newestLoss(l.organization("acme")); lost || l.lossEmailCount() != 0 {
-		t.Error("what a person did is a loss")
+		t.Error("a manual deletion was recorded as a loss")
 	}
 }
 
@@ -110,29 +110,29 @@ func TestRestoreLoss(t *testing.T) {
 	l.doAsProvider(&command.ReplaceUser{ID: userID(2), UserFields: testUserFields(2, false)})
 	loss, _ := newestLoss(l.organization("acme"))
 	if loss.People != 3 || loss.Memberships != 3 || l.teamCount(0) != 0 {
-		t.Fatalf("lost %+v", loss)
+		t.Fatalf("unexpected loss %+v", loss)
 	}
 	restore := &command.RestoreLoss{Loss: loss.Seq, Users: []directory.ResourceID{userID(0), userID(1), userID(2)}}
 	l.do("acme", restore)
 	if repeated := l.do("acme", restore); repeated.Changed {
-		t.Error("to restore twice changes something")
+		t.Error("the second restore reported a change")
 	}
 	if user, _ := l.organization("acme").User(userID(2)); user.Active || l.organization("acme").RestoredCount() != 2 {
-		t.Error("somebody who is deactivated got something back")
+		t.Error("access was restored for a deactivated user")
 	}
 	if l.teamCount(0) != 1 || l.teamCount(1) != 1 {
-		t.Error("what was restored does not count")
+		t.Error("the restored memberships have no effect")
 	}
 	group := createStaffGroup("staff-2", 1) // contains only the first user
 	l.doAsProvider(group)
 	o := l.organization("acme")
 	found, _ := o.Group("staff-2")
 	if o.MembersUpTo(found.Number, 9) != 1 || o.RestoredCount() != 1 || l.teamCount(0) != 1 || l.teamCount(1) != 1 {
-		t.Error("the provider's facts and what stands beside them are mixed up")
+		t.Error("provisioned and restored memberships are mixed up")
 	}
 	l.do("acme", &command.EndRestored{Loss: loss.Seq, Users: restore.Users})
 	if l.teamCount(0) != 1 || l.teamCount(1) != 0 {
-		t.Error("an end takes what the provider gave, or leaves what it did not")
+		t.Error("EndRestored removed a provisioned membership or kept a restored one")
 	}
 	l.mustReject("acme", &command.RestoreLoss{Loss: 1}, directory.KindNotFound)
 	l.mustReject("acme", &command.RestoreLoss{Loss: loss.Seq, Users: make([]directory.ResourceID, directory.MaxLossBatch+1)}, directory.KindTooLarge)

@@ -26,9 +26,9 @@ func restoreLoss(tx *txn, o *state.Organization, p *command.RestoreLoss) (comman
 	memberships, grants := findRestorable(o, loss, p)
 	switch {
 	case o.RestoredCount()+len(memberships) > directory.MaxRestored:
-		return command.Result{}, directory.Errorf(directory.KindTooLarge, "", "at most %d restored memberships stand in an organization", directory.MaxRestored)
+		return command.Result{}, directory.Errorf(directory.KindTooLarge, "", "an organization can have at most %d restored memberships", directory.MaxRestored)
 	case len(grants) > 0 && o.GrantCount()+len(grants) > directory.MaxGrants:
-		return command.Result{}, directory.Errorf(directory.KindTooLarge, "", "at most %d memberships and roles are given by hand in an organization", directory.MaxGrants)
+		return command.Result{}, directory.Errorf(directory.KindTooLarge, "", "an organization can have at most %d manual team memberships and role assignments", directory.MaxGrants)
 	}
 	changed := false
 	for _, membership := range memberships {
@@ -158,7 +158,7 @@ func isCoveredByGroup(access *directory.Access, grant *directory.Grant) bool {
 
 func findLoss(o *state.Organization, seq uint64, users []directory.ResourceID) (*directory.Loss, *directory.Error) {
 	if len(users) > directory.MaxLossBatch {
-		return nil, directory.Errorf(directory.KindTooLarge, "users", "at most %d people at a time", directory.MaxLossBatch)
+		return nil, directory.Errorf(directory.KindTooLarge, "users", "at most %d users can be specified in one request", directory.MaxLossBatch)
 	}
 	loss, ok := o.Loss(seq)
 	if !ok {
@@ -168,5 +168,5 @@ func findLoss(o *state.Organization, seq uint64, users []directory.ResourceID) (
 }
 
 func lossNotFoundError(seq uint64) *directory.Error {
-	return directory.Errorf(directory.KindNotFound, "", "there is no loss %d", seq)
+	return directory.Errorf(directory.KindNotFound, "", "loss %d not found", seq)
 }

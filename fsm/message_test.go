@@ -23,13 +23,13 @@ func TestRemindSecret(t *testing.T) {
 	l.mustReject("nowhere", &command.RemindSecret{Connection: "connection", Stage: 1}, directory.KindNotFound)
 	l.mustReject("acme", &command.RemindSecret{Connection: "other", Stage: 1}, directory.KindNotFound)
 	if remind(1) {
-		t.Error("a secret that does not expire is reminded of")
+		t.Error("a reminder was sent for a secret that does not expire")
 	}
 	expires := l.now + 14*day
 	put(expires)
 	before, _ := l.fsm.View().Connection("connection")
 	if remind(3) || !remind(2) || remind(2) || remind(1) {
-		t.Error("each reminder is sent once, when it is due")
+		t.Error("want each reminder to be sent once, when it is due")
 	}
 	after, _ := l.fsm.View().Connection("connection")
 	if after.Reminded != 2 || after.Version != before.Version || after.Modified != before.Modified {
@@ -40,7 +40,7 @@ func TestRemindSecret(t *testing.T) {
 	}
 	put(l.now + 300*day)
 	if remind(4) {
-		t.Error("a reminder about the secret before is sent for the next one")
+		t.Error("a reminder for the previous secret was sent for the new one")
 	}
 	l.checkAndRestore()
 }
@@ -72,14 +72,14 @@ func TestAckMessages(t *testing.T) {
 	}
 	left := slices.Collect(l.fsm.View().Messages())
 	if len(left) != 2 || left[0] != waiting[0] || left[1] != waiting[2] {
-		t.Errorf("left are %+v", left)
+		t.Errorf("remaining messages: %+v", left)
 	}
 	l.mustReject("", &command.AckMessages{IDs: make([]directory.MessageID, command.MaxMessageIDs+1)}, directory.KindTooLarge)
 	l.checkAndRestore()
 	l.now = waiting[0].At + directory.MessageTTL
 	l.do("", &command.AckMessages{})
 	if n := l.fsm.View().MessageCount(); n != 0 {
-		t.Errorf("%d messages after their time", n)
+		t.Errorf("%d messages remain after expiry", n)
 	}
 }
 

@@ -301,7 +301,7 @@ func (o *modelOrg) compareLifecycle(d *state.Organization) error {
 	for id, want := range o.staged {
 		got, ok := d.StagedChange(id)
 		if !ok || got.Expires != want.Expires {
-			return fmt.Errorf("staged change %x is %+v, the model's %+v", id, got, want)
+			return fmt.Errorf("staged change %x is %+v, the model has %+v", id, got, want)
 		}
 		numbers -= got.MemberCount()
 	}
@@ -323,7 +323,7 @@ func (o *modelOrg) compareLifecycle(d *state.Organization) error {
 	counts.Rows = len(o.sync)
 	for _, pair := range []struct{ got, want any }{{deleted, o.deleted}, {rows, o.sync}, {d.SyncCounts(), counts}} {
 		if !reflect.DeepEqual(pair.got, pair.want) {
-			return fmt.Errorf("%+v, the model's %+v", pair.got, pair.want)
+			return fmt.Errorf("got %+v, the model has %+v", pair.got, pair.want)
 		}
 	}
 	return nil

@@ -410,7 +410,7 @@ func (m *model) compareSigning(v *state.View) error {
 		applications[application.ID] = *application
 	}
 	if !reflect.DeepEqual(applications, m.applications) {
-		return fmt.Errorf("applications %+v, the model's %+v", applications, m.applications)
+		return fmt.Errorf("applications %+v, the model has %+v", applications, m.applications)
 	}
 	for id, o := range m.orgs {
 		d, _ := v.Organization(id)
@@ -419,7 +419,7 @@ func (m *model) compareSigning(v *state.View) error {
 			credentials[c.Email] = *c
 		}
 		if !equalCredentials(credentials, o.credentials) {
-			return fmt.Errorf("credentials %+v, the model's %+v", credentials, o.credentials)
+			return fmt.Errorf("credentials %+v, the model has %+v", credentials, o.credentials)
 		}
 	}
 	return m.compareMessages(v)
@@ -451,7 +451,7 @@ func (m *model) compareMessages(v *state.View) error {
 		return list
 	}
 	if !slices.Equal(normalize(got), normalize(m.messages)) {
-		return fmt.Errorf("messages %+v, the model's %+v", normalize(got), normalize(m.messages))
+		return fmt.Errorf("messages %+v, the model has %+v", normalize(got), normalize(m.messages))
 	}
 	m.messages = got
 	return nil

@@ -79,7 +79,7 @@ func (o *modelOrg) compareSignIns(d *state.Organization) error {
 	}
 	for _, pair := range []struct{ got, want []directory.SignIn }{{all, want}, {succeeded, filter(false)}, {refused, filter(true)}} {
 		if len(pair.got)+len(pair.want) > 0 && !reflect.DeepEqual(pair.got, pair.want) {
-			return fmt.Errorf("sign-ins %+v, the model's %+v", pair.got, pair.want)
+			return fmt.Errorf("sign-ins %+v, the model has %+v", pair.got, pair.want)
 		}
 	}
 	return nil

@@ -86,7 +86,7 @@ func TestModel(t *testing.T) {
 			m.begin(entry.At)
 			for j, c := range commands {
 				if got, want := comparableResult(results[j]), comparableResult(m.apply(c)); got != want {
-					t.Fatalf("seed %d entry %d %s: result %+v, the model's %+v\n%+v", seed, i, c.Payload.Kind(), got, want, c.Payload)
+					t.Fatalf("seed %d entry %d %s: result %+v, the model has %+v\n%+v", seed, i, c.Payload.Kind(), got, want, c.Payload)
 				}
 			}
 			if err := m.compare(f.View()); err != nil {
@@ -473,7 +473,7 @@ func (m *model) compare(v *state.View) error {
 	}
 	for hash, want := range m.sessions {
 		if got, ok := v.Session(hash); !ok || !reflect.DeepEqual(*got, want) {
-			return fmt.Errorf("session %+v, the model's %+v", got, want)
+			return fmt.Errorf("session %+v, the model has %+v", got, want)
 		}
 	}
 	for i := range 250 {
@@ -505,7 +505,7 @@ func (m *model) compare(v *state.View) error {
 
 func (o *modelOrg) compare(d *state.Organization) error {
 	if !reflect.DeepEqual(*d.Record(), o.record) {
-		return fmt.Errorf("record %+v, the model's %+v", d.Record(), o.record)
+		return fmt.Errorf("record %+v, the model has %+v", d.Record(), o.record)
 	}
 	users := make(map[directory.ResourceID]directory.User)
 	groups := make(map[directory.ResourceID]directory.Group)
@@ -534,7 +534,7 @@ func (o *modelOrg) compare(d *state.Organization) error {
 		{users, o.users}, {groups, o.groups}, {members, o.members}, {links, o.links}, {connections, o.connections},
 	} {
 		if !reflect.DeepEqual(pair.got, pair.want) {
-			return fmt.Errorf("%+v, the model's %+v", pair.got, pair.want)
+			return fmt.Errorf("got %+v, the model has %+v", pair.got, pair.want)
 		}
 	}
 	return nil

@@ -43,7 +43,7 @@ func stepMove(tx *txn, o *state.Organization, p *command.StepMove) (command.Resu
 	}
 	event, ok := moveSteps[[2]directory.MoveState{old.State, p.To}]
 	if !ok {
-		return command.Result{}, directory.Errorf(directory.KindConflict, "", "the move is %s and cannot become %s", old.State, p.To)
+		return command.Result{}, directory.Errorf(directory.KindConflict, "", "cannot change the state of the move from %s to %s", old.State, p.To)
 	}
 	next := &directory.Move{Organization: tx.organizationID, State: p.To, Other: old.Other, Modified: tx.now, Version: tx.seq}
 	switch p.To {
@@ -82,7 +82,7 @@ func noteArchive(tx *txn, o *state.Organization, p *command.NoteArchive) (comman
 			return command.Result{}, refusal
 		}
 		if move.Other != p.For {
-			return command.Result{}, directory.Errorf(directory.KindStale, "", "the move has another destination by now")
+			return command.Result{}, directory.Errorf(directory.KindStale, "", "the destination of the move has changed")
 		}
 	}
 	tx.auditTransfer(event, o, &p.For)

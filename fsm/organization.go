@@ -38,7 +38,7 @@ func updateOrganization(tx *txn, o *state.Organization, p *command.UpdateOrganiz
 		return command.Result{}, refusal
 	}
 	if p.SCIM != old.SCIM && !old.SCIM.CanTransitionTo(p.SCIM) {
-		return command.Result{}, directory.Errorf(directory.KindConflict, "scim", "SCIM is %s and cannot become %s", old.SCIM, p.SCIM)
+		return command.Result{}, directory.Errorf(directory.KindConflict, "scim", "cannot change the SCIM state from %s to %s", old.SCIM, p.SCIM)
 	}
 	next := newOrganizationRecord(tx, &p.OrganizationFields, old.Created)
 	next.SCIMSince, next.SCIMNote = old.SCIMSince, old.SCIMNote
@@ -87,10 +87,10 @@ func deleteOrganization(tx *txn, o *state.Organization, p *command.DeleteOrganiz
 // checkOrganizationUnique checks that no other organization has the slug, the reference ID or any of the domains.
 func checkOrganizationUnique(tx *txn, f *command.OrganizationFields) *directory.Error {
 	if holder, taken := tx.state.OrganizationBySlug(f.Slug); taken && holder.Record().ID != tx.organizationID {
-		return directory.Errorf(directory.KindConflict, "slug", "the short name %q is taken", f.Slug)
+		return directory.Errorf(directory.KindConflict, "slug", "the short name %q is already in use", f.Slug)
 	}
 	if holder, taken := tx.state.OrganizationByReferenceID(f.ReferenceID); taken && holder.Record().ID != tx.organizationID {
-		return directory.Errorf(directory.KindConflict, "reference_id", "another organization has the reference id %q", f.ReferenceID)
+		return directory.Errorf(directory.KindConflict, "reference_id", "another organization already has the reference ID %q", f.ReferenceID)
 	}
 	for _, domain := range f.Domains {
 		if holder, taken := tx.state.OrganizationByDomain(domain); taken && holder.Record().ID != tx.organizationID {
@@ -191,10 +191,10 @@ func signOutRemovedAddresses(tx *txn, old, next *directory.Organization) {
 // domains was lost or is not verified yet.
 func validateOrganizationFields(f *command.OrganizationFields, oldBreakGlass []string) *directory.Error {
 	if !f.SCIM.Valid() {
-		return directory.Errorf(directory.KindInvalid, "scim", "there is no SCIM state %d", f.SCIM)
+		return directory.Errorf(directory.KindInvalid, "scim", "unknown SCIM state %d", f.SCIM)
 	}
 	if !f.DeletePolicy.Valid() {
-		return directory.Errorf(directory.KindInvalid, "delete_policy", "there is no delete policy %d", f.DeletePolicy)
+		return directory.Errorf(directory.KindInvalid, "delete_policy", "unknown delete policy %d", f.DeletePolicy)
 	}
 	if refusal := asRefusal(f.SignIn.Validate()); refusal != nil {
 		return refusal

@@ -32,7 +32,7 @@ func TestOrganizationChanges_haveEveryField(t *testing.T) {
 				v.SetString("x")
 			}
 			if changed := organizationChanges(&before, org); len(changed) != 1 || field.Tag.Get("audit") == "" {
-				t.Errorf("a change of %s is %q: it needs a name in the tag audit", field.Name, changed)
+				t.Errorf("changing %s is reported as %q; the field needs a name in its audit tag", field.Name, changed)
 			}
 		}
 	}
@@ -40,7 +40,7 @@ func TestOrganizationChanges_haveEveryField(t *testing.T) {
 	names := organizationChanges(new(directory.Organization), org)
 	const released = "slug name domains root.email scim_profile scim scim_paused principal delete_policy single_token plan suspended sign_in break_glass phone"
 	if got := strings.Join(names, " "); !strings.HasPrefix(got, released) {
-		t.Errorf("all changes are %s, and were released as %s", got, released)
+		t.Errorf("changed fields are %s, want the released prefix %s", got, released)
 	}
 	var values []string
 	for _, v := range organizationValues(org) {
@@ -50,6 +50,6 @@ func TestOrganizationChanges_haveEveryField(t *testing.T) {
 		"delete_policy=deactivate single_token=true plan=x suspended=true sign_in.session_lifetime=60 sign_in.session_idle=60 " +
 		"sign_in.require_sso=true break_glass= phone.may_change=true phone.must_confirm=true reference_id=x withheld_attributes="
 	if got := strings.Join(values, " "); !strings.HasPrefix(got, releasedValues) {
-		t.Errorf("the values are %s, and were released as %s", got, releasedValues)
+		t.Errorf("values are %s, want the released prefix %s", got, releasedValues)
 	}
 }

@@ -29,7 +29,7 @@ func TestUpdateOrganization_suspended(t *testing.T) {
 	}
 	l.do("acme", &command.UpdateOrganization{OrganizationFields: fields})
 	if sessions, logouts := l.sessions(), l.messages(directory.MessageLogout); sessions != "" || logouts != "acme told user-0 session-0" {
-		t.Errorf("sessions %q are left, applications are told %q", sessions, logouts)
+		t.Errorf("remaining sessions: %q; logouts sent to applications: %q", sessions, logouts)
 	}
 	l.checkAndRestore()
 	l.mustReject("acme", l.signInCommand(0, 2), directory.KindForbidden)
@@ -49,7 +49,7 @@ func TestUpdateOrganization_suspended(t *testing.T) {
 			}
 		}
 		if found != 1 {
-			t.Errorf("%q is %d times in the audit log", want, found)
+			t.Errorf("%q appears %d times in the audit log, want 1", want, found)
 		}
 	}
 }

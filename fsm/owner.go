@@ -31,7 +31,7 @@ func withOwnerProtection(apply applyFunc) applyFunc {
 		tx.state.RollBack(checkpoint)
 		tx.cause, tx.lost = directory.LossStep{}, nil
 		if strings.HasPrefix(tx.actor, directory.ActorKeyPrefix) {
-			refusal = directory.Errorf(directory.KindForbidden, refusal.Field, "this would create or change an owner: the key needs the right owners:write")
+			refusal = directory.Errorf(directory.KindForbidden, refusal.Field, "this request would create or change an owner, which requires an API key with the owners:write permission")
 		}
 		return command.Result{}, refusal
 	}
@@ -41,7 +41,7 @@ func withOwnerProtection(apply applyFunc) applyFunc {
 // owner.
 func (tx *txn) checkOwnersUnchanged(before, after *state.Organization) *directory.Error {
 	if !sameOwnerRules(before.Rules().Settings(), after.Rules().Settings()) || ownerGroupDeleted(before, after) {
-		return directory.Errorf(directory.KindForbidden, "", "only an owner may say what makes owners, and what everybody is")
+		return directory.Errorf(directory.KindForbidden, "", "only an owner can change the default role or the groups that grant the owner role")
 	}
 	if user := tx.signInUser; user != nil && (user.Source == directory.SourceRoot || before.OwnerStatus(user.ID, tx.now).Owner) {
 		return ownerRefusal(user.ID)
@@ -55,7 +55,7 @@ func (tx *txn) checkOwnersUnchanged(before, after *state.Organization) *director
 		case !was.Owner && !is.Owner:
 		case atLimit && was.Deleted && is.User == nil:
 		case was.Owner != is.Owner && is.User != nil:
-			return directory.Errorf(directory.KindForbidden, "role", "only an owner may say who is an owner")
+			return directory.Errorf(directory.KindForbidden, "role", "only an owner can grant or revoke the owner role")
 		case was != is || !slices.Equal(manualRoles(before, was.User), manualRoles(after, is.User)):
 			return ownerRefusal(id)
 		}
@@ -64,7 +64,7 @@ func (tx *txn) checkOwnersUnchanged(before, after *state.Organization) *director
 }
 
 func ownerRefusal(id directory.ResourceID) *directory.Error {
-	return directory.Errorf(directory.KindForbidden, "", "user %s is an owner: only an owner may do this", id)
+	return directory.Errorf(directory.KindForbidden, "", "user %s is an owner; only an owner can perform this action", id)
 }
 
 // touchedUsers returns the users whose record or access the command may have changed. The event feed already tracks

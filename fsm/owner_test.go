@@ -123,15 +123,15 @@ func TestSameOwnerRules(t *testing.T) {
 		change func(*directory.AccessSettings)
 		same   bool
 	}{
-		"a filter":              {func(s *directory.AccessSettings) { s.Auto.Filter = []string{"eng-*"} }, true},
-		"the default, in words": {func(s *directory.AccessSettings) { s.Auto.DefaultRole = directory.RoleMember }, true},
-		"groups that administer": {func(s *directory.AccessSettings) {
+		"a filter":                         {func(s *directory.AccessSettings) { s.Auto.Filter = []string{"eng-*"} }, true},
+		"the default role, set explicitly": {func(s *directory.AccessSettings) { s.Auto.DefaultRole = directory.RoleMember }, true},
+		"a group of administrators": {func(s *directory.AccessSettings) {
 			s.Auto.Roles = []directory.GroupRole{{Group: "it", Role: directory.RoleAdministrator}}
 		}, true},
-		"another default":            {func(s *directory.AccessSettings) { s.Auto.DefaultRole = directory.RoleAdministrator }, false},
-		"a group of owners":          {func(s *directory.AccessSettings) { s.Auto.Roles = owners }, false},
-		"no owners by group":         {func(s *directory.AccessSettings) { s.OwnerByGroup = false }, false},
-		"the mode that makes owners": {func(s *directory.AccessSettings) { s.Mode = directory.AccessManual }, false},
+		"another default":                     {func(s *directory.AccessSettings) { s.Auto.DefaultRole = directory.RoleAdministrator }, false},
+		"a group of owners":                   {func(s *directory.AccessSettings) { s.Auto.Roles = owners }, false},
+		"no owners by group":                  {func(s *directory.AccessSettings) { s.OwnerByGroup = false }, false},
+		"the mode that grants the owner role": {func(s *directory.AccessSettings) { s.Mode = directory.AccessManual }, false},
 	} {
 		next := current
 		test.change(&next)

@@ -17,7 +17,7 @@ func putPhone(tx *txn, o *state.Organization, p *command.PutPhone) (command.Resu
 	}
 	if p.Number != "" && !o.Record().Phone.ForUser(user).MayChange {
 		return command.Result{}, directory.Errorf(directory.KindForbidden, "number",
-			"your organization's identity provider keeps your telephone number; ask your administrator to change it there")
+			"your phone number is managed by your organization's identity provider; ask your administrator to change it there")
 	}
 	phone := *o.Phone(user.Number)
 	if phone.Own == p.Number {
@@ -35,7 +35,7 @@ func confirmPhone(tx *txn, o *state.Organization, p *command.ConfirmPhone) (comm
 		return command.Result{}, refusal
 	}
 	if p.Number == "" {
-		return command.Result{}, directory.Errorf(directory.KindInvalid, "number", "there is no number to confirm")
+		return command.Result{}, directory.Errorf(directory.KindInvalid, "number", "there is no phone number to confirm")
 	}
 	if refusal := tx.checkSingleUse(p.Challenge, p.ChallengeExpiry, "code"); refusal != nil {
 		return command.Result{}, refusal
@@ -49,10 +49,10 @@ func confirmPhone(tx *txn, o *state.Organization, p *command.ConfirmPhone) (comm
 func validatePhoneCommand(o *state.Organization, id directory.ResourceID, number string) (*directory.User, *directory.Error) {
 	user, ok := o.User(id)
 	if !ok {
-		return nil, directory.Errorf(directory.KindNotFound, "", "there is no user %q", id)
+		return nil, directory.Errorf(directory.KindNotFound, "", "user %q not found", id)
 	}
 	if number != "" && !directory.IsPhone(number) {
-		return nil, directory.Errorf(directory.KindInvalid, "number", "the number is not in the form of E.164")
+		return nil, directory.Errorf(directory.KindInvalid, "number", "the phone number must be in E.164 format")
 	}
 	return user, nil
 }

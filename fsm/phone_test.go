@@ -38,14 +38,14 @@ func TestPutPhone_policy(t *testing.T) {
 		t.Errorf("%+v, %+v", r, l.phone(0))
 	}
 	if r := l.do("acme", set); r.Changed {
-		t.Error("the same number again changed something")
+		t.Error("setting the same number again reported a change")
 	}
 	l.setPhonePolicy(directory.PhonePolicy{})
 	if l.phone(0).Number != "" {
-		t.Error("the number counts though nobody may choose one any more")
+		t.Error("the user's own number still applies although the policy no longer allows it")
 	}
 	if r := l.do("acme", unset); !r.Changed || l.phone(0).Own != "" {
-		t.Error("a number cannot be taken back")
+		t.Error("the user's own number was not removed")
 	}
 	l.do("acme", &command.ConvertUsers{IDs: []directory.ResourceID{userID(0)}, To: directory.SourceInvited})
 	l.do("acme", set)
@@ -92,14 +92,14 @@ func TestPhone_isRestoredAndErasedWithUser(t *testing.T) {
 	}
 	l.do("acme", &command.RestoreUser{ID: userID(0)})
 	if l.phone(0).Number != ownPhone {
-		t.Error("the restored person has another number")
+		t.Error("the restored user has a different phone number")
 	}
 	l.do("acme", &command.DeleteUser{ID: userID(0)})
 	l.do("acme", &command.EraseUser{ID: userID(0)})
 	l.do("acme", &command.DeleteUser{ID: userID(1), Erase: true})
 	o := l.organization("acme")
 	if o.Phone(first).Own != "" || o.Phone(second).Own != "" {
-		t.Error("the number of somebody who was erased is still there")
+		t.Error("the phone number of an erased user is still stored")
 	}
 	if err := l.fsm.View().Check(); err != nil {
 		t.Error(err)

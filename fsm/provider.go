@@ -19,7 +19,7 @@ func putProvider(tx *txn, p *command.PutProvider) (command.Result, *directory.Er
 	}
 	cached := next.CachedCopy(p.Document)
 	if cached.Hash() != p.Seen {
-		return command.Result{}, directory.Errorf(directory.KindStale, "", "another document of the provider is kept by now")
+		return command.Result{}, directory.Errorf(directory.KindStale, "", "the cached identity provider document was updated by another request")
 	}
 	at := min(p.Fetched, tx.now) // the service's clock may be ahead of the ledger's
 	textChanged := p.Text != "" && p.Text != cached.Text
@@ -45,19 +45,19 @@ func putProvider(tx *txn, p *command.PutProvider) (command.Result, *directory.Er
 func validateProviderDocument(p *command.PutProvider) *directory.Error {
 	switch {
 	case p.Issuer == "" || len(p.Issuer) > directory.MaxIssuer:
-		return directory.Errorf(directory.KindInvalid, "issuer", "an issuer has 1 to %d characters", directory.MaxIssuer)
+		return directory.Errorf(directory.KindInvalid, "issuer", "the issuer must be 1 to %d characters", directory.MaxIssuer)
 	case new(directory.Provider).CachedCopy(p.Document) == nil:
-		return directory.Errorf(directory.KindInvalid, "document", "a provider has no document of this kind")
+		return directory.Errorf(directory.KindInvalid, "document", "unknown kind of identity provider document")
 	case len(p.Text) > directory.MaxProviderDocument:
-		return directory.Errorf(directory.KindTooLarge, "", "a provider's document has at most %d bytes", directory.MaxProviderDocument)
+		return directory.Errorf(directory.KindTooLarge, "", "an identity provider document must be at most %d bytes", directory.MaxProviderDocument)
 	case p.Life < 0 || p.Life > directory.MaxProviderTTL:
-		return directory.Errorf(directory.KindInvalid, "life", "a document is good for a day at most")
+		return directory.Errorf(directory.KindInvalid, "life", "an identity provider document can be cached for at most one day")
 	case len(p.Moves) > directory.MaxProviderMoves:
-		return directory.Errorf(directory.KindTooLarge, "moves", "at most %d endpoints move at once", directory.MaxProviderMoves)
+		return directory.Errorf(directory.KindTooLarge, "moves", "at most %d endpoint changes can be recorded at once", directory.MaxProviderMoves)
 	}
 	for i := range p.Moves {
 		if !p.Moves[i].Valid() {
-			return directory.Errorf(directory.KindTooLarge, "moves", "the name of an endpoint or host is too long")
+			return directory.Errorf(directory.KindTooLarge, "moves", "the endpoint name or host name is too long")
 		}
 	}
 	return nil
@@ -71,7 +71,7 @@ func makeRoomForProvider(tx *txn, exists bool) *directory.Error {
 	}
 	tx.state.DropUnusedProviders()
 	if state.Providers.Count(tx.state) >= directory.MaxProviders {
-		return directory.Errorf(directory.KindTooLarge, "", "at most %d providers are kept", directory.MaxProviders)
+		return directory.Errorf(directory.KindTooLarge, "", "at most %d identity providers can be cached", directory.MaxProviders)
 	}
 	return nil
 }

@@ -50,10 +50,10 @@ func TestPutProvider(t *testing.T) {
 		before := l.fsm.View().Seq()
 		r := l.do("", l.putProviderCommand(c.document, c.text, c.at))
 		if got := l.storedDocuments(); got != c.want {
-			t.Errorf("%s: %q is kept, want %q", c.name, got, c.want)
+			t.Errorf("%s: stored %q, want %q", c.name, got, c.want)
 		}
 		if p, ok := l.fsm.View().Provider(anIssuer); ok && (r.Changed != (p.Version > before) || r.Version != p.Version) {
-			t.Errorf("%s: %+v of version %d", c.name, r, p.Version)
+			t.Errorf("%s: result %+v, stored version %d", c.name, r, p.Version)
 		}
 		l.checkAndRestore()
 	}
@@ -61,7 +61,7 @@ func TestPutProvider(t *testing.T) {
 	l.do("", l.putProviderCommand(keys, "", l.now-aMinute))
 	l.do("", l.putProviderCommand(metadata, "", l.now))
 	if got := l.storedDocuments(); got != "m2 10 k2 1" {
-		t.Errorf("ten minutes later %q is kept", got)
+		t.Errorf("after ten minutes, stored %q", got)
 	}
 	l.now += anHour
 	short := l.putProviderCommand(metadata, "", l.now)
@@ -70,7 +70,7 @@ func TestPutProvider(t *testing.T) {
 	l.now += 2 * aMinute
 	l.do("", l.putProviderCommand(metadata, "", l.now))
 	if p, _ := l.fsm.View().Provider(anIssuer); l.storedDocuments() != "m2 0 k2 63" || p.Metadata.TTL != 0 {
-		t.Errorf("what lives for a moment is noted each time: %q, %+v", l.storedDocuments(), p.Metadata)
+		t.Errorf("a short-lived document was not refreshed on every fetch: %q, %+v", l.storedDocuments(), p.Metadata)
 	}
 }
 
@@ -95,17 +95,17 @@ func TestPutProvider_rejectsInvalidCommands(t *testing.T) {
 		change func(*command.PutProvider)
 		want   directory.Kind
 	}{
-		"no issuer":        {func(p *command.PutProvider) { p.Issuer = "" }, directory.KindInvalid},
-		"long issuer":      {func(p *command.PutProvider) { p.Issuer = string(make([]byte, directory.MaxIssuer+1)) }, directory.KindInvalid},
-		"another document": {func(p *command.PutProvider) { p.Document = 3 }, directory.KindInvalid},
-		"large":            {func(p *command.PutProvider) { p.Text = string(make([]byte, directory.MaxProviderDocument+1)) }, directory.KindTooLarge},
-		"lives too long":   {func(p *command.PutProvider) { p.Life = directory.MaxProviderTTL + 1 }, directory.KindInvalid},
-		"lives backwards":  {func(p *command.PutProvider) { p.Life = -1 }, directory.KindInvalid},
-		"many moves":       {func(p *command.PutProvider) { p.Moves = make([]directory.ProviderMove, 11) }, directory.KindTooLarge},
-		"nothing moves":    {func(p *command.PutProvider) { p.Moves = make([]directory.ProviderMove, 1) }, directory.KindTooLarge},
-		"saw nothing":      {func(p *command.PutProvider) { p.Seen = directory.Hash{} }, directory.KindStale},
-		"saw another":      {func(p *command.PutProvider) { p.Seen[0]++ }, directory.KindStale},
-		"confirms another": {func(p *command.PutProvider) { p.Seen[0]++; p.Text = "" }, directory.KindStale},
+		"no issuer":                        {func(p *command.PutProvider) { p.Issuer = "" }, directory.KindInvalid},
+		"long issuer":                      {func(p *command.PutProvider) { p.Issuer = string(make([]byte, directory.MaxIssuer+1)) }, directory.KindInvalid},
+		"another document":                 {func(p *command.PutProvider) { p.Document = 3 }, directory.KindInvalid},
+		"large":                            {func(p *command.PutProvider) { p.Text = string(make([]byte, directory.MaxProviderDocument+1)) }, directory.KindTooLarge},
+		"lifetime too long":                {func(p *command.PutProvider) { p.Life = directory.MaxProviderTTL + 1 }, directory.KindInvalid},
+		"negative lifetime":                {func(p *command.PutProvider) { p.Life = -1 }, directory.KindInvalid},
+		"many moves":                       {func(p *command.PutProvider) { p.Moves = make([]directory.ProviderMove, 11) }, directory.KindTooLarge},
+		"empty move":                       {func(p *command.PutProvider) { p.Moves = make([]directory.ProviderMove, 1) }, directory.KindTooLarge},
+		"no expected hash":                 {func(p *command.PutProvider) { p.Seen = directory.Hash{} }, directory.KindStale},
+		"wrong expected hash":              {func(p *command.PutProvider) { p.Seen[0]++ }, directory.KindStale},
+		"confirmation with the wrong hash": {func(p *command.PutProvider) { p.Seen[0]++; p.Text = "" }, directory.KindStale},
 	} {
 		t.Run(name, func(t *testing.T) {
 			put := l.putProviderCommand(directory.ProviderKeys, "k2", testEpoch)
@@ -114,7 +114,7 @@ func TestPutProvider_rejectsInvalidCommands(t *testing.T) {
 		})
 	}
 	if got := l.storedDocuments(); got != "k 0" {
-		t.Errorf("%q is kept", got)
+		t.Errorf("stored %q after the rejected commands", got)
 	}
 }
 
@@ -147,7 +147,7 @@ func TestPutProvider_recordsEndpointChanges(t *testing.T) {
 	}
 	l.do("", l.putProviderCommand(directory.ProviderKeys, "k", l.now))
 	if after, _ := l.fsm.View().Provider(anIssuer); !reflect.DeepEqual(after.Moves, p.Moves) {
-		t.Errorf("keys change the moves: %+v", after.Moves)
+		t.Errorf("storing keys changed the moves: %+v", after.Moves)
 	}
 	l.checkAndRestore()
 }
@@ -164,7 +164,7 @@ func TestPutProvider_bounded(t *testing.T) {
 	}
 	l.do("", put("https://last"))
 	if n := state.Providers.Count(l.fsm.View()); n != 2 {
-		t.Errorf("%d providers are kept, want the one of the connection and the last", n)
+		t.Errorf("%d providers are stored, want the connection's and the last one", n)
 	}
 	for i := range directory.MaxProviders - 1 {
 		issuer := fmt.Sprint("https://", i)

@@ -38,20 +38,20 @@ func putReferences(tx *txn, o *state.Organization, p *command.PutReferences) (co
 // of a deleted resource can be reused, and two resources can swap their reference IDs.
 func validateReferences(o *state.Organization, p *command.PutReferences) *directory.Error {
 	if len(p.References) > directory.MaxReferencesBatch {
-		return directory.Errorf(directory.KindTooLarge, "", "at most %d reference ids at a time", directory.MaxReferencesBatch)
+		return directory.Errorf(directory.KindTooLarge, "", "at most %d reference IDs can be set in one request", directory.MaxReferencesBatch)
 	}
 	seen := make(map[directory.Reference]bool, 2*len(p.References)) // keyed both by ID and by value
 	for _, r := range p.References {
 		id, value := directory.Reference{Kind: r.Kind, ID: r.ID}, directory.Reference{Kind: r.Kind, Value: r.Value}
 		switch current := o.ReferenceID(r.Kind, r.ID); {
 		case !o.HasUserOrTeam(r.Kind, r.ID):
-			return directory.Errorf(directory.KindNotFound, "", "there is no %s %q", r.Kind, r.ID)
+			return directory.Errorf(directory.KindNotFound, "", "%s %q not found", r.Kind, r.ID)
 		case seen[id]:
 			return directory.Errorf(directory.KindInvalid, "id", "%s %s is listed twice", r.Kind, r.ID)
 		case seen[value] && r.Value != "":
-			return directory.Errorf(directory.KindInvalid, "reference_id", "reference id %q is listed twice", r.Value)
+			return directory.Errorf(directory.KindInvalid, "reference_id", "reference ID %q is listed twice", r.Value)
 		case p.OnlyFirst && current != "" && current != r.Value:
-			return directory.Errorf(directory.KindConflict, "reference_id", "%s %s has another reference id already", r.Kind, r.ID)
+			return directory.Errorf(directory.KindConflict, "reference_id", "%s %s already has a different reference ID", r.Kind, r.ID)
 		}
 		if refusal := asRefusal(directory.ValidateReferenceID(r.Value)); refusal != nil {
 			return refusal
@@ -60,7 +60,7 @@ func validateReferences(o *state.Organization, p *command.PutReferences) *direct
 	}
 	for _, r := range p.References {
 		if holder, ok := o.ByReferenceID(r.Kind, r.Value); ok && o.HasUserOrTeam(r.Kind, holder) && !seen[directory.Reference{Kind: r.Kind, ID: holder}] {
-			return directory.Errorf(directory.KindConflict, "reference_id", "%s %s has the reference id %q already", r.Kind, holder, r.Value)
+			return directory.Errorf(directory.KindConflict, "reference_id", "%s %s already has the reference ID %q", r.Kind, holder, r.Value)
 		}
 	}
 	return nil

@@ -57,7 +57,7 @@ func TestPutReferences_rejectsInvalidCommands(t *testing.T) {
 		l.mustReject("acme", p, kind)
 	}
 	if got := l.organization("acme").ReferenceID(directory.ReferenceUser, "user-0"); got != "a" {
-		t.Errorf("a refused command left %q", got)
+		t.Errorf("reference ID is %q after the rejected commands", got)
 	}
 }
 

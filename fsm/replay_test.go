@@ -14,7 +14,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-var update = flag.Bool("update", false, "write the golden replay anew")
+var update = flag.Bool("update", false, "regenerate the unreleased golden replays")
 
 // replay is a log that is checked into the repository, with one hex-encoded entry per line and the digest after each
 // entry. The log starts with a scenario: golden commands from package command, ordered so that each one finds the

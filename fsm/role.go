@@ -10,8 +10,8 @@ import (
 )
 
 var roleRule = putRule{
-	limit: directory.MaxRoles, missing: "there is no role %q", exists: "role %q exists",
-	tooMany: "a region has at most %d roles; delete one first",
+	limit: directory.MaxRoles, missing: "role %q not found", exists: "role %q already exists",
+	tooMany: "a region can have at most %d roles; delete one first",
 }
 
 func putRole(tx *txn, p *command.PutRole) (command.Result, *directory.Error) {
@@ -33,7 +33,7 @@ func putRole(tx *txn, p *command.PutRole) (command.Result, *directory.Error) {
 func deleteRole(tx *txn, p *command.DeleteRole) (command.Result, *directory.Error) {
 	role, ok := tx.state.Role(p.ID)
 	if !ok {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no role %q", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "role %q not found", p.ID)
 	}
 	for o := range tx.state.Organizations() {
 		if slices.Contains(usedRoles(o), p.ID) {
@@ -62,7 +62,7 @@ func usedRoles(o *state.Organization) (roles []directory.RoleID) {
 // checkRoleExists rejects a role that does not exist.
 func (tx *txn) checkRoleExists(field string, id directory.RoleID) *directory.Error {
 	if !tx.state.HasRole(id) {
-		return directory.Errorf(directory.KindInvalid, field, "there is no role %q", id)
+		return directory.Errorf(directory.KindInvalid, field, "role %q not found", id)
 	}
 	return nil
 }

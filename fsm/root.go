@@ -19,15 +19,15 @@ func moveRoot(tx *txn, o *state.Organization, p *command.MoveRoot) (command.Resu
 	creds, ok := o.Credentials(old.RootEmail)
 	switch {
 	case p.From == "" || p.From != old.RootEmail:
-		return command.Result{}, directory.Errorf(directory.KindStale, "", "the root user has another address by now")
+		return command.Result{}, directory.Errorf(directory.KindStale, "", "the root user's email address was changed by another request")
 	case !directory.IsASCII(p.To) || directory.Fold(p.To) != p.To || len(p.To) > maxAddress || directory.EmailDomain(p.To) == "":
-		return command.Result{}, directory.Errorf(directory.KindInvalid, "email", "this is not an e-mail address")
+		return command.Result{}, directory.Errorf(directory.KindInvalid, "email", "the email address is not valid")
 	case !ok || len(creds.Passkeys)+len(creds.Recovery) == 0: // the root user would be locked out
-		return command.Result{}, directory.Errorf(directory.KindConflict, "credentials", "the root user has neither passkey nor recovery code")
+		return command.Result{}, directory.Errorf(directory.KindConflict, "credentials", "the root user has no passkeys or recovery codes")
 	case !o.IsAvailableForRoot(p.To), tx.state.Level() >= command.TenthLevel && o.AddressInUse(p.To):
-		return command.Result{}, directory.Errorf(directory.KindConflict, "email", "this address is somebody's in the organization")
+		return command.Result{}, directory.Errorf(directory.KindConflict, "email", "this email address is already in use in the organization")
 	case len(moves) >= directory.MaxRootEmailChanges:
-		return command.Result{}, directory.Errorf(directory.KindTooLarge, "email", "the address was changed %d times within a week", len(moves))
+		return command.Result{}, directory.Errorf(directory.KindTooLarge, "email", "the email address has already been changed %d times in the past week; try again later", len(moves))
 	}
 	tx.state.UseTransaction(p.Challenge, p.ChallengeExpiry)
 	nextCreds := *creds
@@ -61,7 +61,7 @@ func revertRootAddress(tx *txn, o *state.Organization, seq uint64) (command.Resu
 	old, moves := o.Record(), o.Record().RevertibleRootEmailChanges(tx.now)
 	i := slices.IndexFunc(moves, func(m directory.RootEmailChange) bool { return m.Seq == seq })
 	if i < 0 {
-		return command.Result{}, directory.Errorf(directory.KindStale, "", "this change is older than a week, or does not count any more")
+		return command.Result{}, directory.Errorf(directory.KindStale, "", "this change cannot be reverted because it is more than a week old or no longer applies")
 	}
 	endLocalSessions(tx, o, &directory.Credentials{Email: old.RootEmail}) // even if the address ends up the same
 	clearCredentials(tx, o, old.RootEmail, moves[i].From)

@@ -57,7 +57,7 @@ func TestMoveRoot(t *testing.T) {
 		t.Errorf("credentials %+v", credentials)
 	}
 	if _, ok := o.Credentials(founder); ok {
-		t.Error("the address before still signs in")
+		t.Error("the old address still has credentials")
 	}
 	if root, _ := o.RootUser(); root.Email() != shared || o.Record().RootEmail != shared {
 		t.Errorf("root user %+v", root)
@@ -69,7 +69,7 @@ func TestMoveRoot(t *testing.T) {
 		t.Errorf("messages %q", messages)
 	}
 	if messages := l.messages(directory.MessageSetup); strings.Contains(messages, shared) {
-		t.Errorf("the new address may set up another passkey: %q", messages)
+		t.Errorf("the new address was sent an enrollment link: %q", messages)
 	}
 	l.signInRoot(shared, 2)
 	l.do("acme", &command.CreateUser{ID: "ada", Source: directory.SourceSCIM, UserFields: command.UserFields{
@@ -90,14 +90,14 @@ func TestMoveRoot_rejectsInvalidMoves(t *testing.T) {
 		from, to string
 		want     directory.Kind
 	}{
-		"no address":       {founder, "acme.example", directory.KindInvalid},
-		"not folded":       {founder, "IT@acme.example", directory.KindInvalid},
-		"a look-alike":     {founder, "іt@acme.example", directory.KindInvalid}, // a Cyrillic letter
-		"too long":         {founder, strings.Repeat("x", 400) + "@acme.example", directory.KindInvalid},
-		"its own":          {founder, founder, directory.KindConflict},
-		"a break-glass":    {founder, "spare@acme.example", directory.KindConflict},
-		"somebody invited": {founder, "guest@contractor.org", directory.KindConflict},
-		"changed since":    {"old@acme.example", shared, directory.KindStale},
+		"no address":          {founder, "acme.example", directory.KindInvalid},
+		"not folded":          {founder, "IT@acme.example", directory.KindInvalid},
+		"a look-alike":        {founder, "іt@acme.example", directory.KindInvalid}, // a Cyrillic letter
+		"too long":            {founder, strings.Repeat("x", 400) + "@acme.example", directory.KindInvalid},
+		"same address":        {founder, founder, directory.KindConflict},
+		"break-glass address": {founder, "spare@acme.example", directory.KindConflict},
+		"invited user":        {founder, "guest@contractor.org", directory.KindConflict},
+		"outdated address":    {"old@acme.example", shared, directory.KindStale},
 	} {
 		t.Run(name, func(t *testing.T) { l.mustReject("acme", l.moveRootCommand(c.from, c.to, 1), c.want) })
 	}

@@ -23,7 +23,7 @@ func TestSessions_endWhenAccessIsRevoked(t *testing.T) {
 				t.Fatalf("results %+v", results)
 			}
 			if _, ok := l.fsm.View().Session(testHash(0)); ok || l.fsm.View().SessionCount() != 0 {
-				t.Error("the session is still there")
+				t.Error("the session still exists")
 			}
 			if err := l.fsm.View().Check(); err != nil {
 				t.Error(err)
@@ -56,11 +56,11 @@ func TestSessions_bounded(t *testing.T) {
 	}
 	view := l.fsm.View()
 	if got := view.SessionCount(); got != directory.MaxSessionsPerUser+1 {
-		t.Errorf("%d sessions, want the most that one user may have and one of another", got)
+		t.Errorf("%d sessions, want the per-user limit plus one of another user", got)
 	}
 	for n := range 3 {
 		if _, ok := view.Session(testHash(n)); ok {
-			t.Errorf("session %d is older than the bound and still there", n)
+			t.Errorf("session %d should have been evicted by the limit", n)
 		}
 	}
 }
@@ -81,7 +81,7 @@ func TestSessions_sweep(t *testing.T) {
 		t.Errorf("%d sessions after two entries", got)
 	}
 	if l.fsm.View().TransactionUsed(testHash(0)) {
-		t.Error("a transaction is remembered after its end")
+		t.Error("an expired transaction is still stored")
 	}
 	if err := l.fsm.View().Check(); err != nil {
 		t.Error(err)
@@ -97,13 +97,13 @@ func TestOpenSession_rejectsInvalidSignIns(t *testing.T) {
 		want   directory.Kind
 	}{
 		"used transaction":        {func(p *command.OpenSession) { p.Transaction = testHash(0) }, directory.KindReplayed},
-		"late transaction":        {func(p *command.OpenSession) { p.TransactionExpiry = l.now - 1 }, directory.KindUnauthenticated},
-		"session hash of another": {func(p *command.OpenSession) { p.Hash = testHash(0) }, directory.KindConflict},
+		"expired transaction":     {func(p *command.OpenSession) { p.TransactionExpiry = l.now - 1 }, directory.KindUnauthenticated},
+		"duplicate session hash":  {func(p *command.OpenSession) { p.Hash = testHash(0) }, directory.KindConflict},
 		"other connection":        {func(p *command.OpenSession) { p.Connection = "elsewhere" }, directory.KindForbidden},
 		"changed connection":      {func(p *command.OpenSession) { p.ConnectionVersion-- }, directory.KindForbidden},
 		"unknown user":            {func(p *command.OpenSession) { p.User = "nobody" }, directory.KindForbidden},
 		"root user":               {func(p *command.OpenSession) { p.User = "root" }, directory.KindForbidden},
-		"identity of another":     {func(p *command.OpenSession) { p.Subject = string(userID(0)) }, directory.KindConflict},
+		"another user's identity": {func(p *command.OpenSession) { p.Subject = string(userID(0)) }, directory.KindConflict},
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := l.signInCommand(1, 1)
@@ -143,7 +143,7 @@ func TestPutConnection_rules(t *testing.T) {
 	l.do("acme", &expecting)
 	l.do("other", &second)
 	if holder, _ := l.fsm.View().ConnectionByClient("https://a.example", "client"); holder.ID != "second" {
-		t.Errorf("the freed client id belongs to %s", holder.ID)
+		t.Errorf("the freed client ID belongs to %s", holder.ID)
 	}
 }
 
@@ -155,7 +155,7 @@ func TestUsers_rules(t *testing.T) {
 
 	same := l.do("acme", &command.ReplaceUser{ID: userID(0), UserFields: testUserFields(0, true)})
 	if same.Changed || same.Version != user.Version || same.Modified != user.Modified || same.Seq == user.Version {
-		t.Errorf("a replace that changes nothing answers %+v for version %d", same, user.Version)
+		t.Errorf("a no-op replace returned %+v for version %d", same, user.Version)
 	}
 	l.mustReject("acme", createUserCommand(0), directory.KindConflict)
 	l.mustReject("acme", &command.CreateUser{ID: "group", Source: directory.SourceSCIM, UserFields: testUserFields(7, true)}, directory.KindConflict)
@@ -180,7 +180,7 @@ func TestUsers_rules(t *testing.T) {
 		found = append(found, u.ID)
 	}
 	if len(found) != 2 || found[0] != userID(0) || found[1] != userID(1) {
-		t.Errorf("the shared address finds %v", found)
+		t.Errorf("users with the shared address: %v", found)
 	}
 }
 
@@ -252,15 +252,15 @@ func TestOrganizations_rules(t *testing.T) {
 	l.mustReject("acme", &command.UpdateOrganization{ExpectVersion: 99, OrganizationFields: fields("acme")}, directory.KindStale)
 	l.do("acme", &command.UpdateOrganization{OrganizationFields: fields("renamed", "renamed.example")})
 	if r := l.do("acme", &command.UpdateOrganization{OrganizationFields: fields("renamed", "renamed.example")}); r.Changed {
-		t.Error("an update that changes nothing changed something")
+		t.Error("a no-op update reported a change")
 	}
 	l.do("new", &command.CreateOrganization{OrganizationFields: fields("acme", "acme.example")})
 	view := l.fsm.View()
 	if o, ok := view.OrganizationBySlug("renamed"); !ok || o.Record().ID != "acme" || o.UserCount(directory.SourceSCIM) != 1 {
-		t.Error("the renamed organization lost something")
+		t.Error("the renamed organization lost its ID or its users")
 	}
 	if o, ok := view.OrganizationByDomain("acme.example"); !ok || o.Record().ID != "new" {
-		t.Error("the freed domain does not lead to its new organization")
+		t.Error("the freed domain does not resolve to its new organization")
 	}
 	l.do("acme", bearerTokenCommand("token", 1))
 	l.do("acme", &command.DeleteOrganization{})
@@ -268,7 +268,7 @@ func TestOrganizations_rules(t *testing.T) {
 		t.Error("a token survived its organization")
 	}
 	if _, ok := l.fsm.View().ConnectionByClient("https://idp.example", "client"); ok {
-		t.Error("a client id survived its organization")
+		t.Error("a client ID survived its organization")
 	}
 	l.mustReject("acme", &command.DeleteOrganization{}, directory.KindNotFound)
 }

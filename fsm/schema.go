@@ -23,7 +23,7 @@ func putSchema(tx *txn, o *state.Organization, p *command.PutSchema) (command.Re
 		return command.Result{}, refusal
 	}
 	if old.Resource != p.Resource {
-		return command.Result{}, directory.Errorf(directory.KindConflict, "resource", "the schema is of resource %s, and stays so", old.Resource)
+		return command.Result{}, directory.Errorf(directory.KindConflict, "resource", "the schema extends the %s resource, which cannot be changed", old.Resource)
 	}
 	if exists && old.Document == p.Document {
 		return command.Result{Version: old.Version, Created: old.Created, Modified: old.Modified}, nil
@@ -47,9 +47,9 @@ func validateSchema(p *command.PutSchema) *directory.Error {
 	case !directory.IsURN(p.URN):
 		return directory.Errorf(directory.KindInvalid, "id", "%q is not a URN", p.URN)
 	case !directory.IsExtensible(p.Resource):
-		return directory.Errorf(directory.KindInvalid, "resource", "there is no resource %q", p.Resource)
+		return directory.Errorf(directory.KindInvalid, "resource", "unknown resource type %q", p.Resource)
 	case len(p.Document) > directory.MaxSchemaDocument:
-		return directory.Errorf(directory.KindTooLarge, "", "a schema has at most %d bytes", directory.MaxSchemaDocument)
+		return directory.Errorf(directory.KindTooLarge, "", "a schema must be at most %d bytes", directory.MaxSchemaDocument)
 	}
 	return nil
 }
@@ -57,15 +57,15 @@ func validateSchema(p *command.PutSchema) *directory.Error {
 // checkCanCreateSchema runs the checks that apply only to a schema that does not exist yet.
 func checkCanCreateSchema(o *state.Organization, p *command.PutSchema) *directory.Error {
 	if p.ExpectVersion != 0 {
-		return directory.Errorf(directory.KindNotFound, "", "there is no schema %q", p.URN)
+		return directory.Errorf(directory.KindNotFound, "", "schema %q not found", p.URN)
 	}
 	if o.SchemaCount() >= directory.MaxSchemas {
 		return directory.Errorf(directory.KindTooLarge, "",
-			"an organization has at most %d extension schemas; delete one first", directory.MaxSchemas)
+			"an organization can have at most %d extension schemas; delete one first", directory.MaxSchemas)
 	}
 	for other := range o.Schemas() {
 		if strings.EqualFold(other.URN, p.URN) {
-			return directory.Errorf(directory.KindConflict, "id", "schema %s differs only in letter case", other.URN)
+			return directory.Errorf(directory.KindConflict, "id", "schema %s already exists, and its URN differs only in case", other.URN)
 		}
 	}
 	return nil
@@ -74,11 +74,11 @@ func checkCanCreateSchema(o *state.Organization, p *command.PutSchema) *director
 func deleteSchema(tx *txn, o *state.Organization, p *command.DeleteSchema) (command.Result, *directory.Error) {
 	schema, ok := o.Schema(p.URN)
 	if !ok {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no schema %q", p.URN)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "schema %q not found", p.URN)
 	}
 	if id, inUse := findResourceUsingSchema(o, schema); inUse {
 		return command.Result{}, directory.Errorf(directory.KindConflict, "",
-			"the schema is in use: the %s %s holds values of it", strings.ToLower(schema.Resource), id)
+			"the schema is in use; %s %s has values for its attributes", strings.ToLower(schema.Resource), id)
 	}
 	o.DeleteSchema(schema, tx.seq)
 	tx.audit("schema.deleted", p.URN, "")

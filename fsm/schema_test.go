@@ -18,7 +18,7 @@ func putEmployee(document string) *command.PutSchema {
 func TestSchemas_rules(t *testing.T) {
 	l := newLedger(t).withAcme(0)
 	if v := l.organization("acme").SchemasVersion(); v != 0 {
-		t.Errorf("schemas of a new organization are of version %d", v)
+		t.Errorf("a new organization has schemas version %d", v)
 	}
 	expecting := putEmployee("{}")
 	expecting.ExpectVersion = 3
@@ -48,14 +48,14 @@ func TestSchemas_rules(t *testing.T) {
 	}
 	l.TB = t
 	if r := l.do("acme", putEmployee("{}")); r.Changed || r.Version != first.Version {
-		t.Errorf("the same document again: %+v", r)
+		t.Errorf("storing the same document again: %+v", r)
 	}
 	l.now++
 	second := l.do("acme", putEmployee(`{"a":1}`))
 	o := l.organization("acme")
 	schema, _ := o.Schema(employee)
 	if schema.Version != second.Seq || schema.Created != first.Created || schema.Modified != l.now || o.SchemasVersion() != second.Seq {
-		t.Errorf("schema %+v of version %d", schema, o.SchemasVersion())
+		t.Errorf("schema %+v, schemas version %d", schema, o.SchemasVersion())
 	}
 	for n := range directory.MaxSchemas - 1 {
 		l.do("acme", &command.PutSchema{URN: fmt.Sprint("urn:acme:s", n), Resource: "Group"})
@@ -63,12 +63,12 @@ func TestSchemas_rules(t *testing.T) {
 	l.mustReject("acme", &command.PutSchema{URN: "urn:acme:more", Resource: "Group"}, directory.KindTooLarge)
 	deleted := l.do("acme", &command.DeleteSchema{URN: employee})
 	if o = l.organization("acme"); o.SchemasVersion() != deleted.Seq || o.SchemaCount() != directory.MaxSchemas-1 {
-		t.Errorf("%d schemas of version %d", o.SchemaCount(), o.SchemasVersion())
+		t.Errorf("%d schemas at version %d", o.SchemaCount(), o.SchemasVersion())
 	}
 	l.mustReject("acme", &command.DeleteSchema{URN: employee}, directory.KindNotFound)
 	l.fsm = cloneViaSnapshot(t, l.fsm)
 	if o = l.organization("acme"); o.SchemasVersion() != deleted.Seq {
-		t.Errorf("after a restore the schemas are of version %d", o.SchemasVersion())
+		t.Errorf("schemas version is %d after a restore", o.SchemasVersion())
 	}
 }
 

@@ -8,15 +8,15 @@ import (
 
 func createSCIMClient(tx *txn, o *state.Organization, p *command.CreateSCIMClient) (command.Result, *directory.Error) {
 	if _, taken := tx.state.SCIMClient(p.ID); taken {
-		return command.Result{}, directory.Errorf(directory.KindConflict, "id", "client %s exists", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindConflict, "id", "OAuth client %s already exists", p.ID)
 	}
 	if state.SCIMClients.Count(o) >= directory.MaxSCIMClients {
 		return command.Result{}, directory.Errorf(directory.KindTooLarge, "",
-			"an organization has at most %d OAuth clients; delete one first", directory.MaxSCIMClients)
+			"an organization can have at most %d OAuth clients; delete one first", directory.MaxSCIMClients)
 	}
 	if len(p.RedirectURIs) > directory.MaxRedirectURIs {
 		return command.Result{}, directory.Errorf(directory.KindTooLarge, "redirect_uris",
-			"at most %d redirect URIs", directory.MaxRedirectURIs)
+			"at most %d redirect URIs are allowed", directory.MaxRedirectURIs)
 	}
 	state.SCIMClients.Put(o, &directory.SCIMClient{
 		ID: p.ID, Organization: tx.organizationID, Name: p.Name, SecretHash: p.SecretHash, RedirectURIs: p.RedirectURIs,
@@ -29,7 +29,7 @@ func createSCIMClient(tx *txn, o *state.Organization, p *command.CreateSCIMClien
 func deleteSCIMClient(tx *txn, o *state.Organization, p *command.DeleteSCIMClient) (command.Result, *directory.Error) {
 	client, ok := o.SCIMClient(p.ID)
 	if !ok {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no OAuth client %q", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "OAuth client %q not found", p.ID)
 	}
 	tx.state.DeleteSCIMClient(o, client)
 	tx.audit("client.deleted", string(p.ID), "")

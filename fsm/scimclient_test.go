@@ -60,7 +60,7 @@ func TestDeleteSCIMClient_revokesItsTokens(t *testing.T) {
 		t.Errorf("%d tokens are left, want those of the other client and the bearer token", left)
 	}
 	if _, ok := l.fsm.View().SCIMClient("client"); ok {
-		t.Error("the client is still there")
+		t.Error("the client still exists")
 	}
 	l.do("acme", &command.DeleteOrganization{})
 	if _, ok := l.fsm.View().SCIMClient("stays"); ok {

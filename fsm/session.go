@@ -21,7 +21,7 @@ func openSession(tx *txn, o *state.Organization, p *command.OpenSession) (comman
 	}
 	user, ok := o.User(p.User)
 	if !ok || !user.Active || user.Source == directory.SourceRoot || o.InvitationExpired(user, tx.now) {
-		return command.Result{}, directory.Errorf(directory.KindForbidden, "user", "the user may not sign in")
+		return command.Result{}, directory.Errorf(directory.KindForbidden, "user", "the user is not allowed to sign in")
 	}
 	if o.IsLockedOut(user, tx.now) {
 		return command.Result{}, suspendedError()
@@ -51,17 +51,17 @@ func suspendedError() *directory.Error {
 // error message.
 func (tx *txn) checkSingleUse(hash directory.Hash, expires directory.Time, noun string) *directory.Error {
 	if tx.state.TransactionUsed(hash) {
-		return directory.Errorf(directory.KindReplayed, "", "this %s was already used", noun)
+		return directory.Errorf(directory.KindReplayed, "", "this %s has already been used", noun)
 	}
 	if expires < tx.now {
-		return directory.Errorf(directory.KindUnauthenticated, "", "the %s took too long; start again", noun)
+		return directory.Errorf(directory.KindUnauthenticated, "", "the %s has expired; start again", noun)
 	}
 	return nil
 }
 
 func (tx *txn) checkSessionHashUnused(hash directory.Hash) *directory.Error {
 	if _, taken := tx.state.Session(hash); taken {
-		return directory.Errorf(directory.KindConflict, "session", "the session exists")
+		return directory.Errorf(directory.KindConflict, "session", "the session already exists")
 	}
 	return nil
 }
@@ -70,14 +70,14 @@ func (tx *txn) checkSessionHashUnused(hash directory.Hash) *directory.Error {
 func linkIdentity(tx *txn, o *state.Organization, p *directory.Link) (bool, *directory.Error) {
 	link, linked := o.Link(p.Connection, p.Issuer, p.Subject)
 	if linked && link.User != p.User {
-		return false, directory.Errorf(directory.KindConflict, "subject", "the identity belongs to another user")
+		return false, directory.Errorf(directory.KindConflict, "subject", "the identity is already linked to another user")
 	}
 	if linked {
 		return false, nil
 	}
 	for other := range o.LinksOf(p.User) {
 		if other.Connection == p.Connection {
-			return false, directory.Errorf(directory.KindConflict, "user", "the user is tied to another identity of this provider")
+			return false, directory.Errorf(directory.KindConflict, "user", "the user is already linked to another identity at this identity provider")
 		}
 	}
 	state.Links.Put(o, &directory.Link{
@@ -160,9 +160,9 @@ func validateSessionSelector(p *command.EndSessions) *directory.Error {
 	hasFilter := p.ID != "" || p.User != "" || p.Connection != ""
 	switch {
 	case p.Connection == "" && (p.Subject != "" || p.ProviderSID != ""):
-		return directory.Errorf(directory.KindInvalid, "connection", "a subject and a provider's session are of a connection")
+		return directory.Errorf(directory.KindInvalid, "connection", "a connection is required to select sessions by subject or identity provider session")
 	case p.All == hasFilter:
-		return directory.Errorf(directory.KindInvalid, "", "name a session, a user or a connection, or all sessions")
+		return directory.Errorf(directory.KindInvalid, "", "specify either a session, user or connection, or all sessions")
 	}
 	return nil
 }
@@ -206,7 +206,7 @@ func findMatchingSessions(tx *txn, o *state.Organization, p *command.EndSessions
 
 func touchSessions(tx *txn, p *command.TouchSessions) (command.Result, *directory.Error) {
 	if len(p.Uses) > command.MaxSessionUses {
-		return command.Result{}, directory.Errorf(directory.KindTooLarge, "", "at most %d uses at once", command.MaxSessionUses)
+		return command.Result{}, directory.Errorf(directory.KindTooLarge, "", "at most %d uses can be recorded at once", command.MaxSessionUses)
 	}
 	changed := false
 	for i := range p.Uses {
@@ -243,7 +243,7 @@ func joinSession(tx *txn, o *state.Organization, p *command.JoinSession) (comman
 	}
 	application, ok := tx.state.Application(p.Application)
 	if !ok {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no application %q", p.Application)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "application %q not found", p.Application)
 	}
 	tx.state.UseTransaction(p.Code, p.CodeExpiry)
 	if !slices.Contains(session.Applications, p.Application) {
@@ -268,7 +268,7 @@ func rotateRefresh(tx *txn, o *state.Organization, p *command.RotateRefresh) (co
 	}
 	chain, ok := session.Chain(p.Application, p.Chain)
 	if !ok {
-		return command.Result{}, directory.Errorf(directory.KindUnauthenticated, "chain", "the refresh token has ended")
+		return command.Result{}, directory.Errorf(directory.KindUnauthenticated, "chain", "the refresh token is no longer valid")
 	}
 	if used, ok := chain.InGracePeriod(p.Turn, tx.now); ok {
 		return command.Result{Modified: used}, nil
@@ -284,7 +284,7 @@ func rotateRefresh(tx *txn, o *state.Organization, p *command.RotateRefresh) (co
 func deleteLink(tx *txn, o *state.Organization, p *command.DeleteLink) (command.Result, *directory.Error) {
 	link, ok := o.Link(p.Connection, p.Issuer, p.Subject)
 	if !ok {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "the identity is tied to nobody")
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "the identity is not linked to any user")
 	}
 	state.Links.Delete(o, link)
 	if user, ok := o.User(link.User); ok {

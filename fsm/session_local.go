@@ -69,10 +69,10 @@ func authorizeLocalSignIn(tx *txn, o *state.Organization, p *command.OpenLocalSe
 		return kind, nil
 	}
 	if kind == directory.AccountNone || user.ID != p.User || !user.Active || o.InvitationExpired(user, tx.now) {
-		return 0, directory.Errorf(directory.KindForbidden, "email", "this address may not sign in here")
+		return 0, directory.Errorf(directory.KindForbidden, "email", "this email address is not allowed to sign in here")
 	}
 	if o.RequiresSSO(p.Email) {
-		return 0, directory.Errorf(directory.KindForbidden, "email", "this address signs in through the identity provider")
+		return 0, directory.Errorf(directory.KindForbidden, "email", "this email address must sign in through the identity provider")
 	}
 	if o.IsLockedOut(user, tx.now) {
 		return 0, suspendedError()
@@ -95,14 +95,14 @@ func useCredentials(tx *txn, o *state.Organization, p *command.OpenLocalSession)
 	if recovery {
 		index := slices.Index(next.Recovery, p.Recovery)
 		if index < 0 {
-			return nil, directory.Errorf(directory.KindForbidden, "recovery", "this is none of the recovery codes")
+			return nil, directory.Errorf(directory.KindForbidden, "recovery", "the recovery code is not valid")
 		}
 		next.Recovery = slices.Delete(slices.Clone(next.Recovery), index, index+1)
 	}
 	if p.Passkey != "" {
 		index := passkeyIndex(&next, p.Passkey)
 		if index < 0 {
-			return nil, directory.Errorf(directory.KindForbidden, "passkey", "this is none of the passkeys")
+			return nil, directory.Errorf(directory.KindForbidden, "passkey", "the passkey is not registered for this account")
 		}
 		next.Passkeys = slices.Clone(next.Passkeys)
 		next.Passkeys[index].SignCount, next.Passkeys[index].LastUsed = p.SignCount, tx.now
@@ -121,7 +121,7 @@ func ensureRootUser(tx *txn, o *state.Organization, id directory.ResourceID) (*d
 	case exists && old.Email() == address:
 		return old, nil
 	case !exists && (id == "" || o.IDInUse(id)):
-		return nil, directory.Errorf(directory.KindConflict, "user", "id %q is taken", id)
+		return nil, directory.Errorf(directory.KindConflict, "user", "ID %q is already in use", id)
 	}
 	next := directory.User{
 		ID: id, Source: directory.SourceRoot, Active: true, DisplayName: "Root user", Attributes: directory.Pack("{}"), Created: tx.now,

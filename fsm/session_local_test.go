@@ -35,7 +35,7 @@ func (l *ledger) updateAcme(change func(*command.OrganizationFields)) {
 func TestOpenLocalSession_root(t *testing.T) {
 	l := newSessionLedger(t, 1)
 	if _, ok := l.organization("acme").RootUser(); ok {
-		t.Fatal("there is a root user before anybody signed in")
+		t.Fatal("a root user exists before the first sign-in")
 	}
 	taken := l.localSignIn(0, "root@acme.example")
 	taken.User = userID(0)
@@ -49,7 +49,7 @@ func TestOpenLocalSession_root(t *testing.T) {
 	second.User = "root-2"
 	l.do("acme", second)
 	if current, _ := l.organization("acme").RootUser(); current.ID != root.ID || l.organization("acme").UserCount(directory.SourceRoot) != 1 {
-		t.Error("there is a second root user")
+		t.Error("a second root user was created")
 	}
 	session, _ := l.fsm.View().Session(testHash(1))
 	if session.Kind != directory.SessionLocal || session.User != "root-1" || session.Connection != "" || session.Email != "" ||
@@ -105,12 +105,12 @@ func TestOpenLocalSession_rejectsInvalidSignIns(t *testing.T) {
 		want   directory.Kind
 	}{
 		"used challenge":        {func(p *command.OpenLocalSession) { p.Challenge = testHash(20_000) }, directory.KindReplayed},
-		"late challenge":        {func(p *command.OpenLocalSession) { p.ChallengeExpiry = l.now - 1 }, directory.KindUnauthenticated},
-		"hash of another":       {func(p *command.OpenLocalSession) { p.Hash = testHash(0) }, directory.KindConflict},
+		"expired challenge":     {func(p *command.OpenLocalSession) { p.ChallengeExpiry = l.now - 1 }, directory.KindUnauthenticated},
+		"duplicate hash":        {func(p *command.OpenLocalSession) { p.Hash = testHash(0) }, directory.KindConflict},
 		"outsider":              {func(p *command.OpenLocalSession) { p.Email = "eve@acme.example" }, directory.KindForbidden},
-		"nobody":                {func(p *command.OpenLocalSession) { p.Email = "" }, directory.KindForbidden},
+		"empty address":         {func(p *command.OpenLocalSession) { p.Email = "" }, directory.KindForbidden},
 		"provisioned":           {func(p *command.OpenLocalSession) { p.Email, p.User = "user.0@acme.example", userID(0) }, directory.KindForbidden},
-		"invited as another":    {func(p *command.OpenLocalSession) { p.Email, p.User = "ann@acme.example", userID(0) }, directory.KindForbidden},
+		"wrong user ID":         {func(p *command.OpenLocalSession) { p.Email, p.User = "ann@acme.example", userID(0) }, directory.KindForbidden},
 		"unknown recovery code": {func(p *command.OpenLocalSession) { p.Recovery = testHash(501) }, directory.KindForbidden},
 		"another's code":        {func(p *command.OpenLocalSession) { p.Recovery = testHash(500) }, directory.KindForbidden},
 		"unknown passkey":       {func(p *command.OpenLocalSession) { p.Passkey = "key" }, directory.KindForbidden},
@@ -170,7 +170,7 @@ func TestOpenLocalSession_breakGlass(t *testing.T) {
 	short.Lifetime = 60_000_000
 	l.do("acme", short)
 	if s, _ := l.fsm.View().Session(testHash(1)); s.Expires != l.now+60_000_000 {
-		t.Error("a shorter life was made longer")
+		t.Error("a shorter lifetime was extended")
 	}
 	l.checkAndRestore()
 }
@@ -197,7 +197,7 @@ func TestOpenLocalSession_credentials(t *testing.T) {
 		t.Errorf("passkey %+v", key)
 	}
 	if _, ok := l.fsm.View().CredentialsByRecovery(testHash(500)); ok {
-		t.Error("the used code still finds its owner")
+		t.Error("the used recovery code is still indexed")
 	}
 	l.checkAndRestore()
 }

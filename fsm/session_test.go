@@ -80,13 +80,13 @@ func TestOpenSession_keepsDetails(t *testing.T) {
 		t.Errorf("session %+v", got)
 	}
 	if len(got.Methods) != directory.MaxSessionMethods || len(got.Agent) > directory.MaxSessionText || len(got.Address) > directory.MaxSessionText {
-		t.Errorf("the session is not cut to its bounds: %+v", got)
+		t.Errorf("session details were not truncated to their limits: %+v", got)
 	}
 	if byID, ok := l.fsm.View().SessionByID("session-0"); !ok || byID != got {
-		t.Errorf("by id: %+v", byID)
+		t.Errorf("session by ID: %+v", byID)
 	}
 	if _, ok := l.fsm.View().SessionByID("session-"); ok {
-		t.Error("a part of an id finds a session")
+		t.Error("an ID prefix matched a session")
 	}
 }
 
@@ -96,7 +96,7 @@ func TestOpenSession_levelOne(t *testing.T) {
 	plain.do("acme", plain.signInCommand(0, 0))
 	detailed.do("acme", detailed.detailedSignIn(0, 0))
 	if plain.fsm.View().Digest() != detailed.fsm.View().Digest() {
-		t.Error("the details show in the digest of level 1")
+		t.Error("session details changed the digest at level 1")
 	}
 }
 
@@ -105,19 +105,19 @@ func TestEndSessions(t *testing.T) {
 		end  command.EndSessions
 		left string
 	}{
-		"by id":                      {command.EndSessions{ID: "session-1"}, "session-0 session-2 session-3"},
-		"by user":                    {command.EndSessions{User: userID(0)}, "session-2 session-3"},
-		"by connection":              {command.EndSessions{Connection: "connection"}, "session-3"},
-		"by subject":                 {command.EndSessions{Connection: "connection", Subject: string(userID(0))}, "session-2 session-3"},
-		"by the provider's":          {command.EndSessions{Connection: "connection", ProviderSID: "sid-2"}, "session-0 session-1 session-3"},
-		"by both":                    {command.EndSessions{Connection: "connection", ProviderSID: "sid-1", Subject: string(userID(0))}, "session-0 session-2 session-3"},
-		"by both, which differ":      {command.EndSessions{Connection: "connection", ProviderSID: "sid-2", Subject: string(userID(0))}, "session-0 session-1 session-2 session-3"},
-		"by id and user":             {command.EndSessions{ID: "session-0", User: userID(0)}, "session-1 session-2 session-3"},
-		"by id, of another user":     {command.EndSessions{ID: "session-0", User: userID(1)}, "session-0 session-1 session-2 session-3"},
-		"by user and the provider's": {command.EndSessions{User: userID(0), Connection: "connection", ProviderSID: "sid-1"}, "session-0 session-2 session-3"},
-		"all":                        {command.EndSessions{All: true}, ""},
-		"of nobody":                  {command.EndSessions{User: "nobody"}, "session-0 session-1 session-2 session-3"},
-		"through nothing":            {command.EndSessions{Connection: "other"}, "session-0 session-1 session-2 session-3"},
+		"by id":                        {command.EndSessions{ID: "session-1"}, "session-0 session-2 session-3"},
+		"by user":                      {command.EndSessions{User: userID(0)}, "session-2 session-3"},
+		"by connection":                {command.EndSessions{Connection: "connection"}, "session-3"},
+		"by subject":                   {command.EndSessions{Connection: "connection", Subject: string(userID(0))}, "session-2 session-3"},
+		"by provider session":          {command.EndSessions{Connection: "connection", ProviderSID: "sid-2"}, "session-0 session-1 session-3"},
+		"by both":                      {command.EndSessions{Connection: "connection", ProviderSID: "sid-1", Subject: string(userID(0))}, "session-0 session-2 session-3"},
+		"by both, which differ":        {command.EndSessions{Connection: "connection", ProviderSID: "sid-2", Subject: string(userID(0))}, "session-0 session-1 session-2 session-3"},
+		"by id and user":               {command.EndSessions{ID: "session-0", User: userID(0)}, "session-1 session-2 session-3"},
+		"by id, of another user":       {command.EndSessions{ID: "session-0", User: userID(1)}, "session-0 session-1 session-2 session-3"},
+		"by user and provider session": {command.EndSessions{User: userID(0), Connection: "connection", ProviderSID: "sid-1"}, "session-0 session-2 session-3"},
+		"all":                          {command.EndSessions{All: true}, ""},
+		"unknown user":                 {command.EndSessions{User: "nobody"}, "session-0 session-1 session-2 session-3"},
+		"unknown connection":           {command.EndSessions{Connection: "other"}, "session-0 session-1 session-2 session-3"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newSessionLedger(t, 2)
@@ -128,7 +128,7 @@ func TestEndSessions(t *testing.T) {
 			l.do("acme", l.localSignIn(3, "root@acme.example"))
 			r := l.do("acme", &c.end)
 			if got := l.sessions(); got != c.left {
-				t.Errorf("left are %q, want %q", got, c.left)
+				t.Errorf("remaining sessions are %q, want %q", got, c.left)
 			}
 			if r.Changed != (strings.Count(c.left, " ") < 3) {
 				t.Errorf("result %+v", r)
@@ -144,10 +144,10 @@ func TestEndSessions_rules(t *testing.T) {
 	l.do("other", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "other"}})
 	l.mustReject("nowhere", &command.EndSessions{All: true}, directory.KindNotFound)
 	for name, p := range map[string]command.EndSessions{
-		"nothing named":      {Cause: "owner"},
-		"all and one":        {All: true, ID: "session-0"},
-		"subject of nothing": {User: userID(0), Subject: "subject"},
-		"sid of nothing":     {All: true, ProviderSID: "sid-0"},
+		"no selector":                {Cause: "owner"},
+		"all and one":                {All: true, ID: "session-0"},
+		"subject without connection": {User: userID(0), Subject: "subject"},
+		"sid without connection":     {All: true, ProviderSID: "sid-0"},
 	} {
 		t.Run(name, func(t *testing.T) { l.mustReject("acme", &p, directory.KindInvalid) })
 	}
@@ -160,7 +160,7 @@ func TestEndSessions_rules(t *testing.T) {
 	l.mustReject("acme", &once, directory.KindUnauthenticated)
 	once.OnceExpiry = l.now + 120_000_000
 	if r := l.do("acme", &once); !r.Changed || l.sessions() != "" {
-		t.Errorf("result %+v, left are %q", r, l.sessions())
+		t.Errorf("result %+v, remaining sessions %q", r, l.sessions())
 	}
 	l.mustReject("acme", &once, directory.KindReplayed)
 	once.ProviderSID = ""
@@ -168,7 +168,7 @@ func TestEndSessions_rules(t *testing.T) {
 	l.mustReject("acme", &once, directory.KindReplayed) // the replay is detected before other errors
 	once.Once, once.Connection, once.Subject = testHash(78), "connection", "nobody"
 	if r := l.do("acme", &once); !r.Changed {
-		t.Error("a logout that ends nothing is used up, too")
+		t.Error("a logout token must be consumed even if it ends no session")
 	}
 }
 
@@ -184,11 +184,11 @@ func TestTouchSessions(t *testing.T) {
 		"unknown": touch(9, l.now), "before it was opened": touch(0, opened-1), "when it was opened": touch(0, opened),
 	} {
 		if c {
-			t.Errorf("%s: noted", name)
+			t.Errorf("%s: the use was recorded", name)
 		}
 	}
 	if !touch(0, l.now+5_000_000) || touch(0, l.now) || touch(0, l.now-1) {
-		t.Error("a use is noted once, and older ones are not")
+		t.Error("want a use to be recorded once, and older uses to be ignored")
 	}
 	if s, _ := l.fsm.View().Session(testHash(0)); s.Seen != l.now || s.EndsAt() != l.now+600_000_000 {
 		t.Errorf("session %+v", s)
@@ -197,14 +197,14 @@ func TestTouchSessions(t *testing.T) {
 	l.now += 599_999_999
 	l.do("", &command.TouchSessions{})
 	if l.sessions() == "" {
-		t.Fatal("the session is gone before its idleness ends")
+		t.Fatal("the session ended before its idle timeout")
 	}
 	late := l.command("", &command.TouchSessions{Uses: []command.SessionUse{{Hash: testHash(0), At: l.now}}})
 	l.send(late)
 	l.now += 600_000_000
 	l.do("", &command.TouchSessions{})
 	if l.sessions() != "" {
-		t.Error("an idle session is still there")
+		t.Error("an idle session still exists")
 	}
 	l.mustReject("", &command.TouchSessions{Uses: make([]command.SessionUse, command.MaxSessionUses+1)}, directory.KindTooLarge)
 	l.checkAndRestore()
@@ -222,7 +222,7 @@ func TestTouchSessions_atIdleTimeout(t *testing.T) {
 		tx := newTxn(fork, &command.Command{})
 		tx.now = l.now
 		if got := touchSession(tx, &command.SessionUse{Hash: session.Hash, At: opened + at}); got != want {
-			t.Errorf("a use at %d counts: %v, want %v", at, got, want)
+			t.Errorf("use at %d recorded = %v, want %v", at, got, want)
 		}
 	}
 }
@@ -253,7 +253,7 @@ func TestJoinSession(t *testing.T) {
 	}
 	session, _ = l.fsm.View().Session(testHash(0))
 	if n := len(session.Applications); n != directory.MaxSessionApplications || slices.Contains(session.Applications, "quiet") {
-		t.Errorf("%d applications, the oldest among them: %v", n, session.Applications)
+		t.Errorf("%d applications, want the limit with the oldest evicted: %v", n, session.Applications)
 	}
 	l.checkAndRestore()
 }
@@ -268,7 +268,7 @@ func TestSessions_endNotifiesApplications(t *testing.T) {
 		"organization deleted": &command.DeleteOrganization{},
 		"signed out":           &command.CloseSession{Hash: testHash(0)},
 		"ended":                &command.EndSessions{User: userID(0)},
-		"untied":               &command.DeleteLink{Connection: "connection", Issuer: "https://idp.example", Subject: string(userID(0))},
+		"unlinked":             &command.DeleteLink{Connection: "connection", Issuer: "https://idp.example", Subject: string(userID(0))},
 		"swept":                nil,
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -300,7 +300,7 @@ func TestDeleteLink(t *testing.T) {
 	l.do("acme", &p)
 	l.mustReject("acme", &p, directory.KindNotFound)
 	if got := l.sessions(); got != "session-1" {
-		t.Errorf("left are %q", got)
+		t.Errorf("remaining sessions are %q", got)
 	}
 	relink := l.detailedSignIn(0, 2)
 	relink.Subject = "another name"

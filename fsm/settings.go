@@ -26,20 +26,20 @@ func putSettings(tx *txn, p *command.PutSettings) (command.Result, *directory.Er
 
 func validateSettingsFields(f *command.SettingsFields) *directory.Error {
 	if len(f.Plans) > directory.MaxPlans {
-		return directory.Errorf(directory.KindTooLarge, "plans", "at most %d plans", directory.MaxPlans)
+		return directory.Errorf(directory.KindTooLarge, "plans", "at most %d plans are allowed", directory.MaxPlans)
 	}
 	isDefault := func(plan directory.Plan) bool { return plan.Name == f.DefaultPlan }
 	if f.DefaultPlan != "" && !slices.ContainsFunc(f.Plans, isDefault) {
 		return directory.Errorf(directory.KindInvalid, "default_plan", "the default plan must be one of the plans")
 	}
 	if len(f.ProviderPorts) > directory.MaxProviderPorts {
-		return directory.Errorf(directory.KindTooLarge, "provider_ports", "at most %d provider_ports", directory.MaxProviderPorts)
+		return directory.Errorf(directory.KindTooLarge, "provider_ports", "provider_ports can have at most %d entries", directory.MaxProviderPorts)
 	}
 	if f.EventDays > directory.MaxEventDays || f.EventMegabytes > directory.MaxEventMegabytes {
-		return directory.Errorf(directory.KindTooLarge, "event_days", "events are kept for %d days and %d MiB at most", directory.MaxEventDays, directory.MaxEventMegabytes)
+		return directory.Errorf(directory.KindTooLarge, "event_days", "event retention must not exceed %d days or %d MiB", directory.MaxEventDays, directory.MaxEventMegabytes)
 	}
 	if !f.NewSCIM.Valid() {
-		return directory.Errorf(directory.KindInvalid, "new_scim", "there is no SCIM state %d", f.NewSCIM)
+		return directory.Errorf(directory.KindInvalid, "new_scim", "unknown SCIM state %d", f.NewSCIM)
 	}
 	return nil
 }

@@ -16,7 +16,7 @@ func TestPutSettings(t *testing.T) {
 		Plans: []directory.Plan{{Name: "basic", SignIn: true}}, DefaultPlan: "basic", NewSCIM: directory.SCIMActive, RequestRate: 7,
 	}
 	if r := l.do("", &command.PutSettings{}); r.Changed || r.Version != 0 {
-		t.Errorf("settings that are there already: %+v", r)
+		t.Errorf("storing unchanged settings: %+v", r)
 	}
 	l.mustReject("", &command.PutSettings{ExpectVersion: 1, SettingsFields: fields}, directory.KindStale)
 	first := l.do("", &command.PutSettings{SettingsFields: fields})
@@ -25,7 +25,7 @@ func TestPutSettings(t *testing.T) {
 		t.Errorf("settings %+v", s)
 	}
 	if r := l.do("", &command.PutSettings{ExpectVersion: first.Version, SettingsFields: fields}); r.Changed || r.Version != first.Version {
-		t.Errorf("the same settings again: %+v", r)
+		t.Errorf("storing the same settings again: %+v", r)
 	}
 	for name, c := range map[string]struct {
 		change func(*command.SettingsFields)
@@ -45,7 +45,7 @@ func TestPutSettings(t *testing.T) {
 	l.TB = t
 	l.do("", &command.PutSettings{ExpectVersion: first.Version})
 	if s := l.fsm.View().Settings(); len(s.Plans) != 0 || s.Rate() != directory.DefaultRequestRate || before.Settings().Rate() != 7 {
-		t.Errorf("settings %+v, in the view before %+v", s, before.Settings())
+		t.Errorf("settings %+v, in the earlier view %+v", s, before.Settings())
 	}
 	l.fsm = cloneViaSnapshot(t, l.fsm)
 	if l.fsm.View().Settings().Version == 0 {
@@ -86,7 +86,7 @@ func TestOrganizations_provisioning(t *testing.T) {
 	l.mustReject("acme", put(directory.SCIMApproved), directory.KindConflict)
 	l.mustReject("acme", put(9), directory.KindInvalid)
 	if r := l.do("acme", put(directory.SCIMActive)); r.Changed {
-		t.Error("staying changed something")
+		t.Error("setting the same state reported a change")
 	}
 	full := command.OrganizationFields{
 		Slug: "acme", SCIM: directory.SCIMActive, SCIMPaused: true, Principal: "Okta", DeletePolicy: directory.PolicyDeactivate,

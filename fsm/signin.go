@@ -20,11 +20,11 @@ func (tx *txn) logSignIn(o *state.Organization, session *directory.Session, emai
 
 func recordRefusals(tx *txn, o *state.Organization, p *command.RecordRefusals) (command.Result, *directory.Error) {
 	if len(p.Rows) > directory.MaxRefusalBatch {
-		return command.Result{}, directory.Errorf(directory.KindTooLarge, "rows", "at most %d refusals at a time", directory.MaxRefusalBatch)
+		return command.Result{}, directory.Errorf(directory.KindTooLarge, "rows", "at most %d refused sign-ins can be recorded at once", directory.MaxRefusalBatch)
 	}
 	for i := range p.Rows {
 		if !p.Rows[i].IsRefusal() || !p.Rows[i].Method.Valid() {
-			return command.Result{}, directory.Errorf(directory.KindInvalid, "rows", "a refusal has a reason and a way")
+			return command.Result{}, directory.Errorf(directory.KindInvalid, "rows", "a refused sign-in must have a reason and a sign-in method")
 		}
 	}
 	written := false

@@ -82,7 +82,7 @@ func TestRecordRefusals(t *testing.T) {
 	dayAgo := l.now - directory.MaxRefusalAge
 	for i, want := range []directory.Time{l.now - 5, l.now, dayAgo, dayAgo, dayAgo, dayAgo} {
 		if got[i].At != want || got[i].Seq != r.Seq {
-			t.Errorf("row %d is of %d at %d, want %d", i, got[i].Seq, got[i].At, want)
+			t.Errorf("row %d has seq %d and time %d, want time %d", i, got[i].Seq, got[i].At, want)
 		}
 	}
 	if row := got[1]; row.Linked || row.Session != "" || row.Ordinal != 1 || row.More != 7 {
@@ -92,17 +92,17 @@ func TestRecordRefusals(t *testing.T) {
 		t.Errorf("addresses %q and %q", got[3].Email, got[4].Email)
 	}
 	if cut := got[5]; len(cut.Reason) > 255 || len(cut.Reference) > 255 || len(cut.Agent) > 255 || len(cut.Address) > 255 {
-		t.Errorf("a wide row is kept: %+v", cut)
+		t.Errorf("long fields were not truncated: %+v", cut)
 	}
 	if l.do("acme", &command.RecordRefusals{}).Changed || l.do("acme", &command.RecordRefusals{Rows: rows[3:4]}).Changed {
-		t.Error("nothing was written, and that changed something")
+		t.Error("a command that wrote no rows reported a change")
 	}
 	l.mustReject("acme", &command.RecordRefusals{Rows: []directory.SignIn{{Method: directory.SignInProvider}}}, directory.KindInvalid)
 	l.mustReject("acme", &command.RecordRefusals{Rows: []directory.SignIn{rows[0], {Method: 5, Reason: "x"}}}, directory.KindInvalid)
 	l.mustReject("acme", &command.RecordRefusals{Rows: make([]directory.SignIn, directory.MaxRefusalBatch+1)}, directory.KindTooLarge)
 	l.mustReject("nowhere", &command.RecordRefusals{Rows: rows}, directory.KindNotFound)
 	if _, refused := l.organization("acme").SignInCounts(); refused != 6 {
-		t.Errorf("%d rows after refusals", refused)
+		t.Errorf("%d rows after the rejected commands", refused)
 	}
 	l.checkAndRestore()
 }
@@ -111,9 +111,9 @@ func TestRecordRefusals(t *testing.T) {
 // stays in it.
 func TestSignIns_erased(t *testing.T) {
 	for name, erase := range map[string]func(l *ledger){
-		"at once":      func(l *ledger) { l.do("acme", &command.DeleteUser{ID: userID(0), Erase: true}) },
-		"later":        func(l *ledger) { l.do("acme", &command.EraseUser{ID: userID(0)}) },
-		"by the clock": func(l *ledger) { l.now += directory.DeletedRetention; l.do("acme", createUserCommand(9)) },
+		"at once":   func(l *ledger) { l.do("acme", &command.DeleteUser{ID: userID(0), Erase: true}) },
+		"later":     func(l *ledger) { l.do("acme", &command.EraseUser{ID: userID(0)}) },
+		"by expiry": func(l *ledger) { l.now += directory.DeletedRetention; l.do("acme", createUserCommand(9)) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newSessionLedger(t, 2)

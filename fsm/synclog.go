@@ -55,7 +55,7 @@ func (tx *txn) appendSyncRow(row directory.SyncRow) {
 
 func appendSyncLog(tx *txn, _ *state.Organization, p *command.AppendSyncLog) (command.Result, *directory.Error) {
 	if len(p.Rows) > directory.MaxSyncBatch {
-		return command.Result{}, directory.Errorf(directory.KindTooLarge, "rows", "at most %d rows at a time", directory.MaxSyncBatch)
+		return command.Result{}, directory.Errorf(directory.KindTooLarge, "rows", "at most %d sync log rows can be appended at once", directory.MaxSyncBatch)
 	}
 	for _, row := range p.Rows {
 		if row.Actor == "" {
@@ -72,7 +72,7 @@ func appendSyncLog(tx *txn, _ *state.Organization, p *command.AppendSyncLog) (co
 func markNotified(tx *txn, o *state.Organization, p *command.MarkNotified) (command.Result, *directory.Error) {
 	counts := o.SyncCounts()
 	if p.Failures > counts.Failures {
-		return command.Result{}, directory.Errorf(directory.KindInvalid, "failures", "there were %d failures, not %d", counts.Failures, p.Failures)
+		return command.Result{}, directory.Errorf(directory.KindInvalid, "failures", "only %d failures have been recorded, not %d", counts.Failures, p.Failures)
 	}
 	if p.Failures <= counts.Notified {
 		return command.Result{}, nil

@@ -82,7 +82,7 @@ func TestAppendSyncLog_rules(t *testing.T) {
 	l.mustReject("nowhere", &command.AppendSyncLog{}, directory.KindNotFound)
 	l.mustReject("acme", &command.AppendSyncLog{Rows: make([]directory.SyncRow, directory.MaxSyncBatch+1)}, directory.KindTooLarge)
 	if r := l.do("acme", &command.AppendSyncLog{}); r.Changed {
-		t.Error("no rows changed something")
+		t.Error("appending no rows reported a change")
 	}
 	seq := l.do("acme", &command.AppendSyncLog{Rows: []directory.SyncRow{
 		{At: l.now - 5, Status: 409, Actor: "token:2", Document: strings.Repeat("x", directory.MaxSyncDocument+1)},
@@ -104,7 +104,7 @@ func TestAppendSyncLog_rules(t *testing.T) {
 		}
 	}
 	if len(rows[1].Detail) > 500 {
-		t.Errorf("a detail of %d bytes", len(rows[1].Detail))
+		t.Errorf("the detail was not truncated: %d bytes", len(rows[1].Detail))
 	}
 	want := directory.SyncCounts{Rows: 3, Failures: 2, LastFailure: l.now}
 	if got := l.organization("acme").SyncCounts(); got != want {
@@ -121,7 +121,7 @@ func TestMarkNotified_rules(t *testing.T) {
 	l.do("acme", &command.MarkNotified{Failures: 2})
 	l.now++
 	if r := l.do("acme", &command.MarkNotified{Failures: 1}); r.Changed {
-		t.Error("an older notice changed something")
+		t.Error("an older notification reported a change")
 	}
 	if got := l.organization("acme").SyncCounts(); got.Notified != 2 || got.NotifiedAt != l.now-1 {
 		t.Errorf("counts %+v", got)

@@ -9,8 +9,8 @@ import (
 )
 
 var teamRule = putRule{
-	limit: directory.MaxTeams, missing: "there is no team %q", exists: "team %s exists",
-	tooMany: "an organization has at most %d teams; delete one first",
+	limit: directory.MaxTeams, missing: "team %q not found", exists: "team %s already exists",
+	tooMany: "an organization can have at most %d teams; delete one first",
 }
 
 func putTeam(tx *txn, o *state.Organization, p *command.PutTeam) (command.Result, *directory.Error) {
@@ -20,11 +20,11 @@ func putTeam(tx *txn, o *state.Organization, p *command.PutTeam) (command.Result
 	}
 	if group, fromGroup := teamSourceGroup(o, p.ID); fromGroup {
 		return command.Result{}, directory.Errorf(directory.KindForbidden, "name",
-			"the team has its name from group %q of the identity provider: rename that", group.DisplayName)
+			"the team takes its name from the identity provider group %q; rename that group instead", group.DisplayName)
 	}
 	old, exists := o.StoredTeam(p.ID)
 	if !exists && p.ID == "" {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no team %q", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "team %q not found", p.ID)
 	}
 	base := cmp.Or(old, next)
 	if refusal := teamRule.check(string(p.ID), p.ExpectVersion, exists, base.Version, o.StoredTeamCount()); refusal != nil {
@@ -45,12 +45,12 @@ func putTeam(tx *txn, o *state.Organization, p *command.PutTeam) (command.Result
 func checkTeamNameAvailable(o *state.Organization, team *directory.Team) *directory.Error {
 	for other := range o.StoredTeamsByName(team.NameKey) {
 		if _, fromGroup := teamSourceGroup(o, other.ID); !fromGroup && other.ID != team.ID {
-			return directory.Errorf(directory.KindConflict, "name", "team %s has the name %q already", other.ID, team.Name)
+			return directory.Errorf(directory.KindConflict, "name", "team %s is already named %q", other.ID, team.Name)
 		}
 	}
 	for group := range o.GroupsByName(team.NameKey) {
 		if id, ok := o.Rules().TeamOf(group); ok && id != team.ID {
-			return directory.Errorf(directory.KindConflict, "name", "the team of a group has the name %q already", team.Name)
+			return directory.Errorf(directory.KindConflict, "name", "a team created from a group is already named %q", team.Name)
 		}
 	}
 	return nil
@@ -59,14 +59,14 @@ func checkTeamNameAvailable(o *state.Organization, team *directory.Team) *direct
 func deleteTeam(tx *txn, o *state.Organization, p *command.DeleteTeam) (command.Result, *directory.Error) {
 	if group, fromGroup := teamSourceGroup(o, p.ID); fromGroup {
 		return command.Result{}, directory.Errorf(directory.KindForbidden, "",
-			"group %q of the identity provider makes this team: delete that, or let the filter leave it out", group.DisplayName)
+			"this team is created from the identity provider group %q; delete that group or exclude it with the group filter", group.DisplayName)
 	}
 	team, ok := o.StoredTeam(p.ID)
 	if !ok {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no team %q", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "team %q not found", p.ID)
 	}
 	if o.Rules().Settings().MapsToTeam(p.ID) {
-		return command.Result{}, directory.Errorf(directory.KindConflict, "", "groups lead to this team in manual mode: change that first")
+		return command.Result{}, directory.Errorf(directory.KindConflict, "", "groups are mapped to this team in manual mode; remove those mappings first")
 	}
 	tx.audit("team.deleted", string(p.ID), team.Name)
 	tx.state.DeleteTeam(o, team)

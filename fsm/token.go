@@ -41,7 +41,7 @@ func createToken(tx *txn, o *state.Organization, p *command.CreateToken) (comman
 func validateTokenSet(tokens []command.NewToken) *directory.Error {
 	for i := range tokens {
 		if !tokens[i].Kind.Valid() {
-			return directory.Errorf(directory.KindInvalid, "kind", "there is no token kind %d", tokens[i].Kind)
+			return directory.Errorf(directory.KindInvalid, "kind", "unknown token kind %d", tokens[i].Kind)
 		}
 	}
 	if len(tokens) == 1 {
@@ -49,7 +49,7 @@ func validateTokenSet(tokens []command.NewToken) *directory.Error {
 	}
 	if len(tokens) != 2 || tokens[0].Kind != directory.TokenAccess || tokens[1].Kind != directory.TokenRefresh ||
 		tokens[0].Client != tokens[1].Client {
-		return directory.Errorf(directory.KindInvalid, "token", "one token at once, or an access token and its refresh token")
+		return directory.Errorf(directory.KindInvalid, "token", "a request must create either one token, or an access token and its refresh token")
 	}
 	return nil
 }
@@ -60,20 +60,20 @@ func validateNewToken(tx *txn, o *state.Organization, t *command.NewToken, earli
 	_, hashTaken := tx.state.TokenByHash(t.Hash)
 	isDuplicate := func(other command.NewToken) bool { return other.ID == t.ID || other.Hash == t.Hash }
 	if idTaken || hashTaken || slices.ContainsFunc(earlier, isDuplicate) {
-		return directory.Errorf(directory.KindConflict, "token", "the token exists")
+		return directory.Errorf(directory.KindConflict, "token", "the token already exists")
 	}
 	if t.Kind != directory.TokenBearer {
 		if _, known := o.SCIMClient(t.Client); !known || t.Client == "" {
-			return directory.Errorf(directory.KindNotFound, "", "there is no OAuth client %q", t.Client)
+			return directory.Errorf(directory.KindNotFound, "", "OAuth client %q not found", t.Client)
 		}
 		return nil
 	}
 	if t.Client != "" {
-		return directory.Errorf(directory.KindInvalid, "client", "a bearer token has no client")
+		return directory.Errorf(directory.KindInvalid, "client", "a bearer token cannot belong to an OAuth client")
 	}
 	if !o.Record().SingleToken && o.TokenCount() >= directory.MaxTokens {
 		return directory.Errorf(directory.KindTooLarge, "",
-			"an organization has at most %d tokens; revoke one first", directory.MaxTokens)
+			"an organization can have at most %d SCIM tokens; revoke one first", directory.MaxTokens)
 	}
 	return nil
 }
@@ -85,7 +85,7 @@ func checkAuthorizationUnused(tx *txn, p *command.CreateToken) *directory.Error 
 	case p.Consume == directory.Hash{}:
 		return nil
 	case tx.state.TransactionUsed(p.Consume):
-		return directory.Errorf(directory.KindReplayed, "", "the authorization was already used")
+		return directory.Errorf(directory.KindReplayed, "", "the authorization has already been used")
 	case p.ConsumeExpiry < tx.now:
 		return directory.Errorf(directory.KindUnauthenticated, "", "the authorization has expired; start again")
 	}
@@ -111,7 +111,7 @@ func addToken(tx *txn, o *state.Organization, t *command.NewToken) {
 func revokeToken(tx *txn, o *state.Organization, p *command.RevokeToken) (command.Result, *directory.Error) {
 	token, ok := o.Token(p.ID)
 	if !ok {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no token %q", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "token %q not found", p.ID)
 	}
 	state.Tokens.Delete(o, token)
 	tx.audit("token.revoked", string(p.ID), "")
@@ -120,11 +120,11 @@ func revokeToken(tx *txn, o *state.Organization, p *command.RevokeToken) (comman
 
 func touchTokens(tx *txn, p *command.TouchTokens) (command.Result, *directory.Error) {
 	if len(p.Uses) > command.MaxTokenUses {
-		return command.Result{}, directory.Errorf(directory.KindTooLarge, "", "at most %d uses at once", command.MaxTokenUses)
+		return command.Result{}, directory.Errorf(directory.KindTooLarge, "", "at most %d uses can be recorded at once", command.MaxTokenUses)
 	}
 	for i := range p.Uses {
 		if len(p.Uses[i].IP) > maxIP {
-			return command.Result{}, directory.Errorf(directory.KindInvalid, "ip", "an address has at most %d characters", maxIP)
+			return command.Result{}, directory.Errorf(directory.KindInvalid, "ip", "the IP address must be at most %d characters", maxIP)
 		}
 	}
 	changed := false

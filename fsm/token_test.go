@@ -51,11 +51,11 @@ func TestTokens(t *testing.T) {
 	l.mustReject("acme", bearerTokenCommand("a", 2), directory.KindConflict)
 	l.mustReject("nowhere", bearerTokenCommand("b", 2), directory.KindNotFound)
 	if _, ok := l.fsm.View().TokenByHash(testHash(1)); !ok {
-		t.Fatal("the token is not there")
+		t.Fatal("the token was not stored")
 	}
 	l.do("acme", &command.RevokeToken{ID: "a"})
 	if _, ok := l.fsm.View().TokenByHash(testHash(1)); ok {
-		t.Error("the revoked token is still there")
+		t.Error("the revoked token still exists")
 	}
 	l.mustReject("acme", &command.RevokeToken{ID: "a"}, directory.KindNotFound)
 }
@@ -73,8 +73,8 @@ func TestCreateToken_rejectsInvalidCombinations(t *testing.T) {
 		"refresh first":    {func(p *command.CreateToken) { p.Tokens[0], p.Tokens[1] = p.Tokens[1], p.Tokens[0] }, directory.KindInvalid},
 		"unknown kind":     {func(p *command.CreateToken) { p.Tokens[1].Kind = 3 }, directory.KindInvalid},
 		"two clients":      {func(p *command.CreateToken) { p.Tokens[1].Client = "other" }, directory.KindInvalid},
-		"one id":           {func(p *command.CreateToken) { p.Tokens[1].ID = p.Tokens[0].ID }, directory.KindConflict},
-		"one hash":         {func(p *command.CreateToken) { p.Tokens[1].Hash = p.Tokens[0].Hash }, directory.KindConflict},
+		"same ID":          {func(p *command.CreateToken) { p.Tokens[1].ID = p.Tokens[0].ID }, directory.KindConflict},
+		"same hash":        {func(p *command.CreateToken) { p.Tokens[1].Hash = p.Tokens[0].Hash }, directory.KindConflict},
 		"bearer's client":  {func(p *command.CreateToken) { p.Tokens = p.Tokens[:1]; p.Tokens[0].Kind = 0 }, directory.KindInvalid},
 		"without a client": {func(p *command.CreateToken) { p.Tokens = p.Tokens[:1]; p.Tokens[0].Client = "" }, directory.KindNotFound},
 		"unknown client":   {func(p *command.CreateToken) { p.Tokens = p.Tokens[:1]; p.Tokens[0].Client = "other" }, directory.KindNotFound},
@@ -85,7 +85,7 @@ func TestCreateToken_rejectsInvalidCombinations(t *testing.T) {
 			c.change(p)
 			l.mustReject("acme", p, c.want)
 			if len(l.tokens(directory.TokenAccess, "client")) != 0 {
-				t.Error("a refusal made a token")
+				t.Error("a rejected command created a token")
 			}
 			l.do("acme", tokenPairCommand(1))
 			l.check()
@@ -137,10 +137,10 @@ func TestCreateToken_enforcesLimits(t *testing.T) {
 		}
 	}
 	if _, ok := l.organization("acme").Token("access-1"); ok {
-		t.Error("the second oldest access token is still there")
+		t.Error("the second oldest access token was not evicted")
 	}
 	if _, ok := l.organization("acme").Token("refresh-2"); !ok {
-		t.Error("the oldest refresh token inside the bound is gone")
+		t.Error("the oldest refresh token within the limit was evicted")
 	}
 	l.check()
 }
@@ -165,7 +165,7 @@ func TestCreateToken_singleTokenReplacesOthers(t *testing.T) {
 		}
 	}
 	if len(l.tokens(directory.TokenAccess, "client")) != 1 || len(l.tokens(directory.TokenRefresh, "client")) != 1 {
-		t.Error("a rotation voided a client's tokens")
+		t.Error("a rotation revoked a client's tokens")
 	}
 	l.check()
 }
@@ -205,12 +205,12 @@ func TestTokens_sweep(t *testing.T) {
 		l.now += c.after
 		l.do("acme", &command.CloseSession{})
 		if byHash, byID := left(); byHash != c.want || byID != c.want {
-			t.Errorf("%d tokens by hash and %d by id, want %d", byHash, byID, c.want)
+			t.Errorf("%d tokens by hash and %d by ID, want %d", byHash, byID, c.want)
 		}
 		l.check()
 	}
 	if _, ok := l.fsm.View().TokenByHash(testHash(9000)); !ok {
-		t.Error("a token without end is gone")
+		t.Error("a token without an expiry was removed")
 	}
 }
 
@@ -248,7 +248,7 @@ func TestTouchTokens(t *testing.T) {
 	want("other", l.now, "192.0.2.2") // a future time is clamped to the ledger's time
 	older := touch(command.TokenUse{Organization: "acme", ID: "a", At: l.now - 6, IP: "192.0.2.9"})
 	if older.Changed {
-		t.Error("an older use is news")
+		t.Error("an older use reported a change")
 	}
 	want("acme", l.now-5, "192.0.2.1")
 	l.mustReject("", &command.TouchTokens{Uses: make([]command.TokenUse, command.MaxTokenUses+1)}, directory.KindTooLarge)
@@ -258,7 +258,7 @@ func TestTouchTokens(t *testing.T) {
 	l.now += 9_000_000
 	touch(command.TokenUse{Organization: "acme", ID: "a", At: l.now, IP: "192.0.2.1"})
 	if _, ok := l.fsm.View().TokenByHash(testHash(1)); ok {
-		t.Error("a touched token outlives its end")
+		t.Error("a touched token outlived its expiry")
 	}
 	l.check()
 }

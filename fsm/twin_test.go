@@ -61,7 +61,7 @@ func (h history) replay(t *testing.T, batch, restores int, seed uint64) {
 		for i, response := range f.ApplyBatch(toRaftLogs(uint64(done+1), h.entries[done:done+n]...)) {
 			applied := response.(Applied)
 			if applied.Err != nil || !sameResults(applied.Results, h.results[done+i]) {
-				t.Fatalf("entry %d: results %+v %v, its twin's %+v", done+i, applied.Results, applied.Err, h.results[done+i])
+				t.Fatalf("entry %d: results %+v %v, want %+v", done+i, applied.Results, applied.Err, h.results[done+i])
 			}
 		}
 		done += n
@@ -111,7 +111,7 @@ func snapshotOf(t testing.TB, f *FSM) []byte {
 	defer snapshot.Release()
 	var s memorySink
 	if err := snapshot.Persist(&s); err != nil || !s.closed || s.canceled {
-		t.Fatalf("persist: %v, closed %v, cancelled %v", err, s.closed, s.canceled)
+		t.Fatalf("persist: %v, closed %v, canceled %v", err, s.closed, s.canceled)
 	}
 	return s.Bytes()
 }

@@ -11,10 +11,10 @@ import (
 
 func createUser(tx *txn, o *state.Organization, p *command.CreateUser) (command.Result, *directory.Error) {
 	if !p.Source.Valid() || p.Source == directory.SourceJIT && tx.state.Level() < command.SecondLevel {
-		return command.Result{}, directory.Errorf(directory.KindInvalid, "source", "there is no source %d", p.Source)
+		return command.Result{}, directory.Errorf(directory.KindInvalid, "source", "invalid source %d", p.Source)
 	}
 	if o.IDInUse(p.ID) {
-		return command.Result{}, directory.Errorf(directory.KindConflict, "id", "id %s is taken", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindConflict, "id", "ID %s is already in use", p.ID)
 	}
 	if refusal := tx.checkImportConflicts(o, p); refusal != nil {
 		return command.Result{}, refusal
@@ -84,7 +84,7 @@ func (tx *txn) auditUserCreated(user *directory.User, replaced []*directory.User
 func replaceUser(tx *txn, o *state.Organization, p *command.ReplaceUser) (command.Result, *directory.Error) {
 	old, ok := o.User(p.ID)
 	if !ok {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no user %q", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "user %q not found", p.ID)
 	}
 	if refusal := checkVersion(p.ExpectVersion, old.Version); refusal != nil {
 		return command.Result{}, refusal
@@ -128,7 +128,7 @@ func replaceUser(tx *txn, o *state.Organization, p *command.ReplaceUser) (comman
 func moveUser(tx *txn, o *state.Organization, p *command.MoveUser) (command.Result, *directory.Error) {
 	old, ok := o.User(p.ID)
 	if !ok {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no user %q", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "user %q not found", p.ID)
 	}
 	if refusal := checkVersion(p.ExpectVersion, old.Version); refusal != nil {
 		return command.Result{}, refusal
@@ -165,10 +165,10 @@ func moveUser(tx *txn, o *state.Organization, p *command.MoveUser) (command.Resu
 // owner's invitation may let that person back in.
 func (tx *txn) validateEmailChange(o *state.Organization, user *directory.User, f *command.UserFields) *directory.Error {
 	if user.Source == directory.SourceRoot || !user.Active {
-		return directory.Errorf(directory.KindConflict, "", "the address of the root user, and of people who are deactivated, cannot be changed here")
+		return directory.Errorf(directory.KindConflict, "", "cannot change the email address of the root user or a deactivated user here")
 	}
 	if len(f.Emails) != 1 || !looksLikeEmail(f.Emails[0]) {
-		return directory.Errorf(directory.KindInvalid, "email", "this is not an e-mail address")
+		return directory.Errorf(directory.KindInvalid, "email", "the email address is not valid")
 	}
 	address := f.Emails[0]
 	holder, taken := o.UserByName(address)
@@ -177,10 +177,10 @@ func (tx *txn) validateEmailChange(o *state.Organization, user *directory.User, 
 		taken = taken || other.ID != user.ID
 	}
 	if taken {
-		return directory.Errorf(directory.KindConflict, "email", "this address is somebody's in the organization")
+		return directory.Errorf(directory.KindConflict, "email", "this email address is already in use in the organization")
 	}
 	if action := tx.recentDeprovisioning(o, address); action != "" {
-		return directory.Errorf(directory.KindConflict, "email", "the identity provider %s somebody with this address lately: invite them instead", action)
+		return directory.Errorf(directory.KindConflict, "email", "the identity provider recently %s a user with this email address; invite them instead", action)
 	}
 	return checkUserNameAvailable(o, f, user.ID)
 }
@@ -188,7 +188,7 @@ func (tx *txn) validateEmailChange(o *state.Organization, user *directory.User, 
 func deleteUser(tx *txn, o *state.Organization, p *command.DeleteUser) (command.Result, *directory.Error) {
 	user, ok := o.User(p.ID)
 	if !ok {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no user %q", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "user %q not found", p.ID)
 	}
 	if refusal := checkVersion(p.ExpectVersion, user.Version); refusal != nil {
 		return command.Result{}, refusal

@@ -30,19 +30,19 @@ func TestMoveUser_movesOpenInvitation(t *testing.T) {
 	l.do("acme", link("ada@acme.example", 1))
 	l.do("acme", moveUserCommand("ada", "ada@else.example"))
 	if _, ok := l.organization("acme").Credentials("ada@acme.example"); ok {
-		t.Error("the link to the address before still works")
+		t.Error("the link for the old address still works")
 	}
 	l.mustReject("acme", link("ada@acme.example", 2), directory.KindForbidden)
 	l.do("acme", link("ada@else.example", 3))
 	l.wantAccess("ada", "member", "payments administrator")
 	if !l.hasOpenInvitation("ada") {
-		t.Error("the invitation is over")
+		t.Error("the invitation is no longer open")
 	}
 	if messages := l.messages(directory.MessageSetup); !strings.Contains(messages, "ada@else.example") {
-		t.Errorf("the new address gets no link: %q", messages)
+		t.Errorf("no link was sent to the new address: %q", messages)
 	}
 	if messages := l.messages(directory.MessageUserEmailChanged); messages != "" {
-		t.Errorf("somebody who never came is told: %q", messages)
+		t.Errorf("a user who never signed in was notified: %q", messages)
 	}
 }
 
@@ -56,14 +56,14 @@ func TestMoveUser_revokesAccessOfOldAddress(t *testing.T) {
 	l.do("acme", moveUserCommand("ada", "lee@acme.example"))
 	o := l.organization("acme")
 	if _, ok := o.Credentials("ada@acme.example"); ok || l.fsm.View().SessionCount() != 0 {
-		t.Errorf("the address before has credentials: %t; %d sessions", ok, l.fsm.View().SessionCount())
+		t.Errorf("old address has credentials = %t; %d sessions", ok, l.fsm.View().SessionCount())
 	}
 	if messages := l.messages(directory.MessageUserEmailChanged); !strings.Contains(messages, "ada@acme.example") {
-		t.Errorf("the address before is not told: %q", messages)
+		t.Errorf("the old address was not notified: %q", messages)
 	}
 	l.do("acme", createUserWithEmail("next", directory.SourceInvited, "ada@acme.example"))
 	if kind, user := l.organization("acme").AccountKind("ada@acme.example"); kind != directory.AccountInvited || user.ID != "next" {
-		t.Errorf("the address is %s", kind)
+		t.Errorf("the old address has account kind %s", kind)
 	}
 	l.wantAccess("next", "member")
 	l.wantAccess("ada", "member", "payments administrator")
@@ -87,16 +87,16 @@ func TestMoveUser_rejectsInvalidMoves(t *testing.T) {
 		change *command.MoveUser
 		kind   directory.Kind
 	}{
-		"somebody's address":             {moveUserCommand("ada", "bob@acme.example"), directory.KindConflict},
-		"somebody's name":                {moveUserCommand("ada", "idle@acme.example"), directory.KindConflict},
-		"the root user's address":        {moveUserCommand("ada", "root@acme.example"), directory.KindConflict},
-		"ended by the identity provider": {moveUserCommand("ada", "gone@acme.example"), directory.KindConflict},
-		"of the root user":               {moveUserCommand("root", "lee@acme.example"), directory.KindConflict},
-		"of somebody deactivated":        {moveUserCommand("idle", "lee@acme.example"), directory.KindConflict},
-		"no address":                     {moveUserCommand("ada", "lee"), directory.KindInvalid},
-		"two addresses":                  {two, directory.KindInvalid},
-		"somebody changed them":          {stale, directory.KindStale},
-		"nobody":                         {moveUserCommand("nobody", "lee@acme.example"), directory.KindNotFound},
+		"another user's address":       {moveUserCommand("ada", "bob@acme.example"), directory.KindConflict},
+		"another user's name":          {moveUserCommand("ada", "idle@acme.example"), directory.KindConflict},
+		"the root user's address":      {moveUserCommand("ada", "root@acme.example"), directory.KindConflict},
+		"deprovisioned user's address": {moveUserCommand("ada", "gone@acme.example"), directory.KindConflict},
+		"root user":                    {moveUserCommand("root", "lee@acme.example"), directory.KindConflict},
+		"deactivated user":             {moveUserCommand("idle", "lee@acme.example"), directory.KindConflict},
+		"no address":                   {moveUserCommand("ada", "lee"), directory.KindInvalid},
+		"two addresses":                {two, directory.KindInvalid},
+		"stale version":                {stale, directory.KindStale},
+		"nobody":                       {moveUserCommand("nobody", "lee@acme.example"), directory.KindNotFound},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l.mustReject("acme", test.change, test.kind)

@@ -88,6 +88,6 @@ func TestSnapshot_excludesLaterWrites(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !bytes.Equal(s.Bytes(), want) {
-		t.Error("the snapshot holds what was written after it was taken")
+		t.Error("the snapshot contains writes made after it was taken")
 	}
 }

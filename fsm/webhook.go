@@ -17,16 +17,16 @@ func putWebhook(tx *txn, p *command.PutWebhook) (command.Result, *directory.Erro
 		return command.Result{}, refusal
 	}
 	if next.Organization == "" && next.WantsLogs() && tx.state.Level() < command.SeventhLevel {
-		return command.Result{}, directory.Errorf(directory.KindInvalid, "types", "logs are an organization's: only its own webhooks get them")
+		return command.Result{}, directory.Errorf(directory.KindInvalid, "types", "only an organization's own webhooks can receive its logs")
 	}
 	o, ok := tx.state.Organization(next.Organization)
 	if !ok && next.Organization != "" {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no organization %q", next.Organization)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "organization %q not found", next.Organization)
 	}
 	old, exists := tx.state.Webhook(next.Organization, p.ID)
 	switch {
 	case !exists && p.ExpectVersion != 0:
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no webhook %q", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "webhook %q not found", p.ID)
 	case exists && old.Version != p.ExpectVersion:
 		return command.Result{}, directory.Errorf(directory.KindStale, "", "the resource is at version %d, not %d", old.Version, p.ExpectVersion)
 	case exists:
@@ -37,7 +37,7 @@ func putWebhook(tx *txn, p *command.PutWebhook) (command.Result, *directory.Erro
 			next.Gone, next.Failing, next.Notified = 0, 0, false
 		}
 	case len(slices.Collect(tx.state.WebhooksOf(next.Organization))) >= directory.MaxWebhooks:
-		return command.Result{}, directory.Errorf(directory.KindTooLarge, "", "there are %d already; delete one first", directory.MaxWebhooks)
+		return command.Result{}, directory.Errorf(directory.KindTooLarge, "", "the limit of %d has been reached; delete one first", directory.MaxWebhooks)
 	case ok:
 		next.Cursor = o.EventsBefore(0)
 	default:
@@ -54,7 +54,7 @@ func putWebhook(tx *txn, p *command.PutWebhook) (command.Result, *directory.Erro
 func deleteWebhook(tx *txn, p *command.DeleteWebhook) (command.Result, *directory.Error) {
 	webhook, ok := tx.state.Webhook(tx.organizationID, p.ID)
 	if !ok {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no webhook %q", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "webhook %q not found", p.ID)
 	}
 	state.Webhooks.Delete(tx.state, webhook)
 	tx.audit("webhook.deleted", string(p.ID), webhook.Name, auditDiff(tx, webhook, nil, webhookValues)...)

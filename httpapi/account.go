@@ -114,19 +114,19 @@ func (a *server) runAccountAction(c *gin.Context, principal oidc.Principal, form
 	switch formValue("do") {
 	case "phone":
 		_, err = a.Phone.SetNumber(ctx, call, api.PhoneChoice{Number: formValue("number")})
-		return "Telephone number changed.", err
+		return "Your phone number was changed.", err
 	case "no-phone":
 		_, err = a.Phone.ResetNumber(ctx, call)
-		return "Your number was removed.", err
+		return "Your phone number was removed.", err
 	case "code":
 		challenge, _, err := a.Phone.SendCode(ctx, call)
 		if err == nil {
 			a.setCookie(c, a.cookieName(phoneCookie), challenge, phone.CodeTTL)
 		}
-		return "We sent a code to your telephone.", err
+		return "We sent a code to your phone.", err
 	case "confirm":
 		_, err = a.Phone.Confirm(ctx, call, cookieValue(c.Request, a.cookieName(phoneCookie)), api.PhoneConfirmation{Code: formValue("code")})
-		return "Your number is confirmed.", err
+		return "Your phone number is confirmed.", err
 	default:
 		return "", unknownActionError()
 	}

@@ -78,7 +78,7 @@ func TestAccount_managesSessionsAndPhoneNumber(t *testing.T) {
 	submit(http.StatusOK, chosenPhone[1:], "do", "phone", "number", "+44 20 7946 0958")
 	submit(http.StatusOK, "Code that was sent", "do", "code")
 	submit(http.StatusBadRequest, "Code that was sent", "do", "confirm", "code", "1")
-	submit(http.StatusOK, "Your number is confirmed.", "do", "confirm", "code", s.phoneSender.messages[0].Code)
+	submit(http.StatusOK, "Your phone number is confirmed.", "do", "confirm", "code", s.phoneSender.messages[0].Code)
 	submit(http.StatusOK, idpPhone[1:], "do", "no-phone")
 	submit(http.StatusNotFound, `role="status"`, "do", "end", "session", "nothing")
 	submit(http.StatusBadRequest, "does not support this action", "do", "nothing")

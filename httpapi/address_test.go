@@ -30,12 +30,12 @@ func TestClientAddress_comesOnlyFromConfiguredHeader(t *testing.T) {
 		header      string
 		same, other []string // headers of the rate-limited client and of another client
 	}{
-		"v4 with a port":      {"", []string{forwarded, "203.0.113.7:51234"}, []string{forwarded, "203.0.113.8:51234"}},
-		"v6 with a port":      {"", []string{forwarded, "[2001:db8::1]:443"}, []string{forwarded, "[2001:db8:77::1]:443"}},
-		"bare v6":             {"", []string{forwarded, "2001:db8::1"}, []string{forwarded, "2001:db8:77::1"}},
-		"its own header":      {"", []string{forwarded, "203.0.113.7", "X-Real-IP", "198.51.100.1"}, []string{forwarded, "203.0.113.8"}},
-		"a line of its own":   {"", []string{forwarded, "198.51.100.1", forwarded, "203.0.113.7"}, []string{forwarded, "198.51.100.1", forwarded, "203.0.113.8"}},
-		"a header of a cloud": {"x-azure-clientip", []string{"X-Azure-ClientIP", "203.0.113.7", forwarded, "198.51.100.1"}, []string{"X-Azure-ClientIP", "203.0.113.8"}},
+		"v4 with a port":        {"", []string{forwarded, "203.0.113.7:51234"}, []string{forwarded, "203.0.113.8:51234"}},
+		"v6 with a port":        {"", []string{forwarded, "[2001:db8::1]:443"}, []string{forwarded, "[2001:db8:77::1]:443"}},
+		"bare v6":               {"", []string{forwarded, "2001:db8::1"}, []string{forwarded, "2001:db8:77::1"}},
+		"forged X-Real-IP":      {"", []string{forwarded, "203.0.113.7", "X-Real-IP", "198.51.100.1"}, []string{forwarded, "203.0.113.8"}},
+		"multiple header lines": {"", []string{forwarded, "198.51.100.1", forwarded, "203.0.113.7"}, []string{forwarded, "198.51.100.1", forwarded, "203.0.113.8"}},
+		"cloud provider header": {"x-azure-clientip", []string{"X-Azure-ClientIP", "203.0.113.7", forwarded, "198.51.100.1"}, []string{"X-Azure-ClientIP", "203.0.113.8"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			send := newSender(c.header)
@@ -43,14 +43,14 @@ func TestClientAddress_comesOnlyFromConfiguredHeader(t *testing.T) {
 			for ; send(c.same...) != http.StatusTooManyRequests && tries < 5000; tries++ {
 			}
 			if tries == 5000 {
-				t.Fatal("nobody ever asks too often")
+				t.Fatal("the client was never rate limited")
 			}
 			if status := send(c.other...); status == http.StatusTooManyRequests {
-				t.Errorf("somebody else is answered %d", status)
+				t.Errorf("another client got status %d", status)
 			}
 			forged := append([]string{"X-Real-IP", "198.51.100.99"}, c.same...)
 			if status := send(forged...); status != http.StatusTooManyRequests {
-				t.Errorf("with a header of their own they are answered %d", status)
+				t.Errorf("with a forged header: status %d, want 429", status)
 			}
 		})
 	}

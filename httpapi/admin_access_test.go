@@ -32,7 +32,7 @@ func TestPutAccess_rejectsOutdatedPreview(t *testing.T) {
 		{"id": string(directory.AutomaticTeam(acme, "Sales")), "name": "Sales", "change": "gone", "gain": 0, "lose": 1},
 	}
 	if !sameJSON(current["teams"], want) || current["lose"] != 1.0 || len(current["changes"].([]any)) != 1 {
-		t.Errorf("the present preview is %v", current)
+		t.Errorf("current preview = %v", current)
 	}
 	put.body = `{"mode":"manual","preview":"` + current["preview"].(string) + `"}`
 	if got := o.mustDo(http.StatusOK, put); got["mode"] != "manual" {

@@ -21,7 +21,7 @@ func TestApplications_createUpdateDelete(t *testing.T) {
 	id, _ := created["id"].(string)
 	if !strings.HasPrefix(secret, "dom_us_app_") || created["name"] != "Billing" || created["issuer"] != "https://us.example.com/oidc" ||
 		created["public"] != false || created["rotating"] != false {
-		t.Errorf("made %v", created)
+		t.Errorf("created application = %v", created)
 	}
 	got := o.do(adminRequest{method: "GET", path: applicationsPath + "/" + id})
 	if got.status != http.StatusOK || strings.Contains(got.body, secret) || strings.Contains(got.body, "secret") {
@@ -94,25 +94,25 @@ func TestApplications_rejectsInvalidRequests(t *testing.T) {
 		status int
 		field  string
 	}{
-		"no body":                {"", http.StatusUnsupportedMediaType, ""},
-		"no JSON":                {`{"name":`, http.StatusBadRequest, ""},
-		"no name":                {`{"redirect_uris":["https://a.example/"]}`, http.StatusBadRequest, "name"},
-		"empty name":             {`{"name":" ","redirect_uris":["https://a.example/"]}`, http.StatusBadRequest, "name"},
-		"long name":              {`{"name":"` + strings.Repeat("n", 201) + `","redirect_uris":["https://a.example/"]}`, http.StatusBadRequest, "name"},
-		"control in name":        {`{"name":"a\u0000b","redirect_uris":["https://a.example/"]}`, http.StatusBadRequest, "name"},
-		"no redirect":            {`{"name":"B","redirect_uris":[]}`, http.StatusBadRequest, "redirect_uris"},
-		"http":                   {uris("http://a.example/"), http.StatusBadRequest, "redirect_uris"},
-		"fragment":               {uris("https://a.example/#x"), http.StatusBadRequest, "redirect_uris"},
-		"user":                   {uris("https://u@a.example/"), http.StatusBadRequest, "redirect_uris"},
-		"script":                 {uris("javascript:alert(1)"), http.StatusBadRequest, "redirect_uris"},
-		"twice":                  {uris(`https://a.example/","https://a.example/`), http.StatusBadRequest, "redirect_uris"},
-		"too many":               {uris(strings.Repeat(`https://a.example/","`, 100)), http.StatusBadRequest, "redirect_uris"},
-		"too long":               {uris("https://a.example/" + strings.Repeat("x", 2000)), http.StatusBadRequest, "redirect_uris[0]"},
-		"post-logout":            {with(`"post_logout_redirect_uris":["http://a.example"]`), http.StatusBadRequest, "post_logout_redirect_uris"},
-		"back-channel":           {with(`"backchannel_logout_uri":"ftp://a.example"`), http.StatusBadRequest, "backchannel_logout_uri"},
-		"unknown member":         {with(`"client_secret":"x"`), http.StatusBadRequest, "client_secret"},
-		"member of a wrong type": {with(`"public":"yes"`), http.StatusBadRequest, "public"},
-		"huge":                   {with(`"x":"` + strings.Repeat("x", 70_000) + `"`), http.StatusRequestEntityTooLarge, ""},
+		"no body":          {"", http.StatusUnsupportedMediaType, ""},
+		"invalid JSON":     {`{"name":`, http.StatusBadRequest, ""},
+		"no name":          {`{"redirect_uris":["https://a.example/"]}`, http.StatusBadRequest, "name"},
+		"empty name":       {`{"name":" ","redirect_uris":["https://a.example/"]}`, http.StatusBadRequest, "name"},
+		"long name":        {`{"name":"` + strings.Repeat("n", 201) + `","redirect_uris":["https://a.example/"]}`, http.StatusBadRequest, "name"},
+		"control in name":  {`{"name":"a\u0000b","redirect_uris":["https://a.example/"]}`, http.StatusBadRequest, "name"},
+		"no redirect":      {`{"name":"B","redirect_uris":[]}`, http.StatusBadRequest, "redirect_uris"},
+		"http":             {uris("http://a.example/"), http.StatusBadRequest, "redirect_uris"},
+		"fragment":         {uris("https://a.example/#x"), http.StatusBadRequest, "redirect_uris"},
+		"user":             {uris("https://u@a.example/"), http.StatusBadRequest, "redirect_uris"},
+		"script":           {uris("javascript:alert(1)"), http.StatusBadRequest, "redirect_uris"},
+		"duplicate URI":    {uris(`https://a.example/","https://a.example/`), http.StatusBadRequest, "redirect_uris"},
+		"too many":         {uris(strings.Repeat(`https://a.example/","`, 100)), http.StatusBadRequest, "redirect_uris"},
+		"too long":         {uris("https://a.example/" + strings.Repeat("x", 2000)), http.StatusBadRequest, "redirect_uris[0]"},
+		"post-logout":      {with(`"post_logout_redirect_uris":["http://a.example"]`), http.StatusBadRequest, "post_logout_redirect_uris"},
+		"back-channel":     {with(`"backchannel_logout_uri":"ftp://a.example"`), http.StatusBadRequest, "backchannel_logout_uri"},
+		"unknown field":    {with(`"client_secret":"x"`), http.StatusBadRequest, "client_secret"},
+		"wrong field type": {with(`"public":"yes"`), http.StatusBadRequest, "public"},
+		"huge":             {with(`"x":"` + strings.Repeat("x", 70_000) + `"`), http.StatusRequestEntityTooLarge, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			o.t = t

@@ -28,7 +28,7 @@ func TestAPI_rejectsUnknownQueryParameters(t *testing.T) {
 				continue
 			}
 			if got := o.do(adminRequest{method: method, path: path + "?page_size=2&page_token=&_=1&_dc=x"}); got.status == http.StatusBadRequest && strings.Contains(got.body, "not a parameter") {
-				t.Errorf("%s %s refuses what released commands and scripts send: %s", method, path, got.body)
+				t.Errorf("%s %s rejects parameters that released clients and scripts send: %s", method, path, got.body)
 			}
 		}
 	}
@@ -37,15 +37,15 @@ func TestAPI_rejectsUnknownQueryParameters(t *testing.T) {
 	}
 
 	for name, want := range map[string]struct{ method, path, detail string }{
-		"one person's sessions": {"DELETE", org + "/sessions?user=nobody", "/users/{user}/sessions"},
-		"that, without a name":  {"DELETE", org + "/sessions?user=", "/users/{user}/sessions"},
-		"another letter case":   {"GET", org + "/users?Source=scim", `"Source" is not a parameter`},
-		"a type of events":      {"GET", org + "/events?type=user.", `"type" is not a parameter`},
-		"a limit":               {"GET", org + "/events?limit=5", `"limit" is not a parameter`},
-		"a domain":              {"GET", organizationsPath + "?domain=acme.example", `"domain" is not a parameter`},
-		"two answers":           {"GET", org + "/users?source=scim&source=invited", "source is given twice"},
-		"a broken escape":       {"DELETE", org + "/sessions?user=%zz", "cannot be read"},
-		"a semicolon":           {"DELETE", org + "/sessions?user=a;b=c", "cannot be read"},
+		"sessions of one user":      {"DELETE", org + "/sessions?user=nobody", "/users/{user}/sessions"},
+		"sessions of an empty user": {"DELETE", org + "/sessions?user=", "/users/{user}/sessions"},
+		"wrong letter case":         {"GET", org + "/users?Source=scim", `"Source" is not a parameter`},
+		"event type":                {"GET", org + "/events?type=user.", `"type" is not a parameter`},
+		"a limit":                   {"GET", org + "/events?limit=5", `"limit" is not a parameter`},
+		"a domain":                  {"GET", organizationsPath + "?domain=acme.example", `"domain" is not a parameter`},
+		"conflicting values":        {"GET", org + "/users?source=scim&source=invited", "source is given twice"},
+		"invalid escape":            {"DELETE", org + "/sessions?user=%zz", "cannot be read"},
+		"a semicolon":               {"DELETE", org + "/sessions?user=a;b=c", "cannot be read"},
 	} {
 		got := o.do(adminRequest{method: want.method, path: want.path})
 		if got.status != http.StatusBadRequest || !strings.Contains(got.body, strings.Trim(strings.ReplaceAll(want.detail, `"`, `\"`), " ")) {
@@ -54,7 +54,7 @@ func TestAPI_rejectsUnknownQueryParameters(t *testing.T) {
 	}
 	both := o.wantProblem(adminRequest{method: "GET", path: org + "/users?" + url.Values{"limit": {"5"}, "sort": {"name"}}.Encode()}, http.StatusBadRequest, "limit")
 	if also, _ := both["also"].([]any); len(also) != 1 {
-		t.Errorf("two unknown ones are told as %v", both)
+		t.Errorf("want an error for each of two unknown parameters, got %v", both)
 	}
 	o.wantProblem(adminRequest{method: "GET", path: org + "/users?limit=5", token: "-"}, http.StatusUnauthorized, "") // authentication comes before the query check
 }

@@ -99,10 +99,10 @@ func TestCreateBackup_reportsErrors(t *testing.T) {
 		t.Fatal(err)
 	}
 	if problem := o.wantProblem(createBackupRequest, http.StatusConflict, ""); !strings.Contains(problem["detail"].(string), "quiet") {
-		t.Errorf("a drill: %v", problem)
+		t.Errorf("in quiet mode: %v", problem)
 	}
 	if files, _ := filepath.Glob(filepath.Join(dir, "us-*")); len(files) > 0 {
-		t.Errorf("refused requests left %q", files)
+		t.Errorf("rejected requests left files behind: %q", files)
 	}
 
 	if err := os.RemoveAll(dir); err != nil {
@@ -134,7 +134,7 @@ func TestConsole_showsBackupWarnings(t *testing.T) {
 		page := o.do(adminRequest{method: "GET", path: "/region", linkCookie: o.signInAsOperator(), language: language}).body
 		for _, text := range texts {
 			if !strings.Contains(page, text) {
-				t.Errorf("the page lacks %q", text)
+				t.Errorf("the page does not contain %q", text)
 			}
 		}
 	}

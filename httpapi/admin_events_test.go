@@ -152,11 +152,11 @@ func TestEvents_snapshotContinuesIntoFeed(t *testing.T) {
 	}
 	end := all[len(all)-1].ID
 	if next := o.listEvents(path + "/events?after=" + end); len(next.Events) != 0 {
-		t.Errorf("already after the snapshot:\n%s", formatEvents(next.Events))
+		t.Errorf("unexpected events right after the snapshot:\n%s", formatEvents(next.Events))
 	}
 	o.ledger.MustApply(organization, &command.DeleteUser{ID: "ada"})
 	if next := o.listEvents(path + "/events?after=" + end); len(next.Events) == 0 {
-		t.Error("nothing after the snapshot")
+		t.Error("no events for a change after the snapshot")
 	}
 }
 
@@ -192,7 +192,7 @@ func TestEvents_longPollAndStreamDeliverNewEvents(t *testing.T) {
 	}
 	defer resp.Body.Close()
 	if got := resp.Header.Get("X-Accel-Buffering"); got != "no" {
-		t.Errorf("nginx is told %q, and keeps the events", got)
+		t.Errorf("X-Accel-Buffering = %q, so nginx would buffer the events", got)
 	}
 	lines := bufio.NewScanner(resp.Body)
 	await := func(want string) {
@@ -238,9 +238,9 @@ func TestEvents_stopWhenAPIKeyIsRevoked(t *testing.T) {
 	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: path + "/keys/" + key["id"].(string)})
 	o.ledger.MustApply(organization, &command.DeleteUser{ID: "alan"})
 	if got := <-result; got.status != http.StatusUnauthorized {
-		t.Errorf("whoever waited got %d: %s", got.status, got.body)
+		t.Errorf("the long poll returned status %d: %s", got.status, got.body)
 	}
 	if rest, err := io.ReadAll(stream); strings.Contains(string(rest), "user.") {
-		t.Errorf("the stream went on: %s, %v", rest, err)
+		t.Errorf("the stream continued after the revocation: %s, %v", rest, err)
 	}
 }

@@ -106,15 +106,15 @@ func TestLosses_recordsGroupRenamedOutOfFilter(t *testing.T) {
 		}
 	}
 	if teams := s.userAccess(3)["teams"].([]any); len(teams) != 1 || teams[0].(map[string]any)["name"] != "site-a" || len(s.userAccess(5)["teams"].([]any)) != 0 {
-		t.Errorf("a part was restored, and there is %v", teams)
+		t.Errorf("teams after a partial restore: %v", teams)
 	}
 	s.applyMappings(`{"auto":{"filter":["site-*","standort*"]}}`) // the group grants the team again, so the restored memberships are no longer needed
 	if loss := s.listLosses()[0].(map[string]any); loss["restored"] != 0.0 {
-		t.Errorf("%v places stand beside those of the group", loss["restored"])
+		t.Errorf("%v restored memberships remain in addition to those from the group", loss["restored"])
 	}
 	s.mustSCIM(http.StatusOK, "PUT", "/Groups/"+group, groupDocument("Standort A", nil))
 	if teams := s.userAccess(3)["teams"].([]any); len(teams) != 0 {
-		t.Errorf("the group was emptied, and there is %v", teams)
+		t.Errorf("teams after emptying the group: %v", teams)
 	}
 }
 
@@ -135,13 +135,13 @@ func TestLosses_recordsChangedMappings(t *testing.T) {
 	}
 	s.mustDo(http.StatusOK, adminRequest{method: "POST", path: path + "/restore", body: `{"groups":["IT"]}`})
 	if s.userAccess(2)["role"] != "administrator" || len(s.userAccess(0)["teams"].([]any)) != 0 {
-		t.Error("not what was lost through IT alone is back")
+		t.Error("want only the access lost through the group IT to be restored")
 	}
 	if got := s.do(adminRequest{method: "DELETE", path: path + "/restore"}); got.status != http.StatusNoContent || s.userAccess(2)["role"] != "member" {
-		t.Errorf("ended: %d, and the person is %v", got.status, s.userAccess(2)["role"])
+		t.Errorf("ending the restoration: status %d, role %v", got.status, s.userAccess(2)["role"])
 	}
 	if losses := s.listLosses(); len(losses) != 1 {
-		t.Errorf("the end of a restoration is a loss: %v", losses)
+		t.Errorf("ending a restoration was recorded as a loss: %v", losses)
 	}
 }
 
@@ -157,7 +157,7 @@ func TestMappings_switchToRecreatedGroup(t *testing.T) {
 		return s.mustDo(http.StatusOK, adminRequest{method: "GET", path: s.path + "/access"})["auto"].(map[string]any)["roles"].([]any)[0].(map[string]any)
 	}
 	if got := getMapping(); got["group_name"] != "IT" || got["group_gone"] != true || got["group_now"] != nil {
-		t.Errorf("the rule about a group that is gone: %v", got)
+		t.Errorf("mapping of the deleted group: %v", got)
 	}
 	if _, byUser := s.latestLoss(); byUser[s.users[0]][0]["why"] != "the group IT was deleted" {
 		t.Errorf("lost %v", byUser)
@@ -166,13 +166,13 @@ func TestMappings_switchToRecreatedGroup(t *testing.T) {
 	s.wantProblem(adminRequest{method: "POST", path: takeOver, body: `{"groups":["IT"]}`}, http.StatusBadRequest, "groups")
 	next := s.createGroup("IT", s.users)
 	if got := getMapping(); got["group_now"] != next || s.userAccess(0)["role"] != "member" {
-		t.Errorf("the rule about a group that is there again: %v", got)
+		t.Errorf("mapping of the recreated group: %v", got)
 	}
 	s.wantProblem(adminRequest{method: "POST", path: takeOver, body: `{"groups":["Sales"]}`}, http.StatusBadRequest, "groups")
 	for range 2 {
 		s.mustDo(http.StatusOK, adminRequest{method: "POST", path: takeOver, body: `{}`})
 		if got := getMapping(); got["group"] != next || got["group_gone"] != nil || s.userAccess(0)["role"] != "administrator" {
-			t.Errorf("the rule that was taken over: %v", got)
+			t.Errorf("mapping after switching to the new group: %v", got)
 		}
 	}
 }
@@ -212,7 +212,7 @@ func TestConsole_explainsAndRestoresLoss(t *testing.T) {
 	got := s.do(adminRequest{method: "GET", path: page, linkCookie: cookie}).body
 	for _, want := range []string{"removed from the group Staff", "the group Site was deleted", "Restore"} {
 		if !strings.Contains(got, want) {
-			t.Errorf("the page has no %q\n%s", want, got)
+			t.Errorf("the page does not contain %q\n%s", want, got)
 		}
 	}
 	if got := s.do(adminRequest{method: "GET", path: page, linkCookie: cookie, language: "de"}).body; !strings.Contains(got, "die Gruppe Site wurde gelöscht") {
@@ -225,27 +225,27 @@ func TestConsole_explainsAndRestoresLoss(t *testing.T) {
 	}
 	fields := []string{"do=restore-step", "since=" + step["at"].(string), "until=" + step["last_at"].(string), "group=" + step["group_id"].(string)}
 	if got := s.postFormWithLinkCookie(page, cookie, fields...); got.status != http.StatusOK {
-		t.Errorf("given back: %d\n%s", got.status, got.body)
+		t.Errorf("restoring a step: status %d\n%s", got.status, got.body)
 	}
 	if teams := s.userAccess(0)["teams"].([]any); len(teams) != 1 || teams[0].(map[string]any)["name"] != "Site" {
-		t.Errorf("the first person is in %v", teams)
+		t.Errorf("teams of the first user: %v", teams)
 	}
 	if got := s.postFormWithLinkCookie(page, cookie, "do=restore-step", "since=now"); got.status != http.StatusBadRequest {
-		t.Errorf("without a time: %d", got.status)
+		t.Errorf("with an invalid time: status %d", got.status)
 	}
 	s.postFormWithLinkCookie(page, cookie, "do=restore", "users="+s.users[0])
 	if teams := s.userAccess(0)["teams"].([]any); len(teams) != 2 {
-		t.Errorf("the first person is in %v", teams)
+		t.Errorf("teams of the first user: %v", teams)
 	}
 
 	s.applyMappings(`{"auto":{"roles":[{"group":"Staff","role":"administrator"}]}}`)
 	s.mustSCIM(http.StatusNoContent, "DELETE", "/Groups/"+staff, "")
 	s.createGroup("Staff", s.users)
 	if got := s.do(adminRequest{method: "GET", path: "/console/acme/rules", linkCookie: cookie}).body; !strings.Contains(got, "Use the new groups in the mappings") {
-		t.Errorf("the rules do not say that the group is there again\n%s", got)
+		t.Errorf("the mappings page does not offer the recreated group\n%s", got)
 	}
 	if got := s.postFormWithLinkCookie("/console/acme/rules", cookie, "do=take-over"); got.status != http.StatusOK || s.userAccess(3)["role"] != "administrator" {
-		t.Errorf("taken over: %d", got.status)
+		t.Errorf("switching to the new group: status %d", got.status)
 	}
 }
 

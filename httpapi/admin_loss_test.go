@@ -33,7 +33,7 @@ func TestLosses_listRestoreAndEnd(t *testing.T) {
 		}
 	}
 	if members := scim(http.StatusOK, "GET", "/Groups/"+group, "")["members"]; members != nil && len(members.([]any)) != 0 {
-		t.Errorf("SCIM answers restored members: %v", members)
+		t.Errorf("SCIM returned restored members: %v", members)
 	}
 	for range 2 {
 		if got := o.do(adminRequest{method: "DELETE", path: loss + "/restore"}); got.status != http.StatusNoContent || teams() != 0 {

@@ -39,7 +39,7 @@ func TestMembers_listTransferAndRemove(t *testing.T) {
 	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: "/api/v1/members/us-3-1"})
 	problem := o.wantProblem(adminRequest{method: "DELETE", path: "/api/v1/members/us-2"}, http.StatusConflict, "")
 	if problem["type"] != "urn:domicile:problem:conflict" || problem["detail"] != "us-2 has the only vote" {
-		t.Errorf("refused with %v", problem)
+		t.Errorf("unexpected error: %v", problem)
 	}
 	o.wantProblem(adminRequest{method: "POST", path: "/api/v1/leader/transfer"}, http.StatusConflict, "")
 	o.cluster.Fail(directory.Unavailable(0, nil, "the region has no leader"))
@@ -60,7 +60,7 @@ func TestMembers_requireOperatorToken(t *testing.T) {
 		}
 	}
 	if len(o.cluster.Survey(t.Context())) != 3 {
-		t.Error("an outsider removed a member")
+		t.Error("an unauthenticated caller removed a node")
 	}
 }
 
@@ -73,7 +73,7 @@ func TestBackup_downloadsAsAttachment(t *testing.T) {
 	}
 	name := regexp.MustCompile(`^attachment; filename="us-\d+-\d{8}T\d{6}Z\.backup"$`)
 	if disposition := got.header.Get("Content-Disposition"); !name.MatchString(disposition) {
-		t.Errorf("it is called %s", disposition)
+		t.Errorf("Content-Disposition = %s", disposition)
 	}
 	if got := o.do(adminRequest{method: "HEAD", path: "/api/v1/backup"}); got.status != http.StatusOK {
 		t.Errorf("HEAD: %d", got.status)
@@ -95,9 +95,9 @@ func TestBackup_abortsConnectionOnFailure(t *testing.T) {
 		_ = resp.Body.Close()
 	}
 	if err == nil {
-		t.Error("a backup that failed came to an orderly end")
+		t.Error("the download of a failed backup ended without an error")
 	}
-	if !strings.Contains(o.logs.String(), "a download was cut off") {
-		t.Error("the log does not say so")
+	if !strings.Contains(o.logs.String(), "download interrupted") {
+		t.Error("the interrupted download was not logged")
 	}
 }

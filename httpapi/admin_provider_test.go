@@ -159,6 +159,6 @@ func TestProviders_listsStoredMetadata(t *testing.T) {
 		o.wantProblem(adminRequest{method: "GET", path: "/api/v1/providers", session: session}, http.StatusUnauthorized, "")
 	}
 	if got := o.do(adminRequest{method: "GET", path: "/api/v1/providers", token: "-"}); got.status != http.StatusUnauthorized {
-		t.Errorf("nobody is answered %d", got.status)
+		t.Errorf("without a token: status %d, want 401", got.status)
 	}
 }

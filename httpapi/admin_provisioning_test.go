@@ -20,7 +20,7 @@ func TestSettings_getAndPut(t *testing.T) {
 		"plans": []any{}, "default_plan": "", "new_scim": "off", "scim_without_sign_in": false, "request_rate": 0, "version": 0,
 		"provider_ports": []any{}, "event_days": 0, "event_megabytes": 0,
 	}) {
-		t.Fatalf("at first %v", first)
+		t.Fatalf("initial settings = %v", first)
 	}
 	body := `{"plans":[{"name":"basic","sign_in":true,"scim":false},{"name":"business","sign_in":true,"scim":true}],` +
 		`"default_plan":"basic","new_scim":"requested","scim_without_sign_in":true,"request_rate":-1,"version":0}`
@@ -30,7 +30,7 @@ func TestSettings_getAndPut(t *testing.T) {
 	}
 	// Writing back the settings that were read changes nothing, not even the version.
 	if again := o.mustDo(http.StatusOK, adminRequest{method: "PUT", path: settingsPath, body: o.do(adminRequest{method: "GET", path: settingsPath}).body}); !sameJSON(again, put) {
-		t.Fatalf("put back as %v", again)
+		t.Fatalf("settings after writing them back = %v", again)
 	}
 	for body, field := range map[string]string{
 		`{"request_rate":-2}`:       "request_rate",
@@ -70,14 +70,14 @@ func TestSettings_putKeepsOmittedFields(t *testing.T) {
 			got := o.mustDo(http.StatusOK, adminRequest{method: "PUT", path: settingsPath, body: body})
 			want["version"] = got["version"]
 			if !sameJSON(got, want) || !sameJSON(o.mustDo(http.StatusOK, adminRequest{method: "GET", path: settingsPath}), want) {
-				t.Errorf("%s made %v", body, got)
+				t.Errorf("PUT %s returned %v", body, got)
 			}
 			settings["version"] = 0.0
 			settings = o.mustDo(http.StatusOK, adminRequest{method: "PUT", path: settingsPath, body: mustMarshalJSON(t, settings)})
 		}
 	}
 	if same := o.mustDo(http.StatusOK, adminRequest{method: "PUT", path: settingsPath, body: `{}`}); !sameJSON(same, settings) {
-		t.Errorf("nothing named made %v", same)
+		t.Errorf("an empty PUT returned %v", same)
 	}
 }
 
@@ -110,7 +110,7 @@ func TestOrganizations_configuresProvisioning(t *testing.T) {
 	}
 	problem := o.wantProblem(adminRequest{method: "PATCH", path: path, body: `{"scim":"active"}`}, http.StatusConflict, "scim")
 	if !strings.Contains(problem["detail"].(string), "before single sign-on is set up") {
-		t.Fatalf("refused with %v", problem["detail"])
+		t.Fatalf("unexpected error: %v", problem["detail"])
 	}
 	o.mustDo(http.StatusOK, adminRequest{method: "PUT", path: settingsPath, body: `{"plans":[{"name":"basic","sign_in":true,"scim":false}],"scim_without_sign_in":true}`})
 	o.wantProblem(adminRequest{method: "PATCH", path: path, body: `{"scim":"requested"}`}, http.StatusForbidden, "scim")
@@ -127,11 +127,11 @@ func TestTokens_singleModeRevokesPreviousToken(t *testing.T) {
 	o.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: path, body: `{"scim_token_mode":"single"}`})
 	second := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: path + "/scim-tokens", body: `{"name":"b"}`})
 	if !sameJSON(second["voided"], []any{first["id"]}) || second["kind"] != "bearer" || second["last_used_at"] != nil {
-		t.Fatalf("made %v after %v", second, first["id"])
+		t.Fatalf("created %v after %v", second, first["id"])
 	}
 	old := adminRequest{method: "GET", path: "/scim/v2/" + strings.TrimPrefix(path, organizationsPath+"/") + "/Users", token: "Bearer " + first["token"].(string)}
 	if got := o.do(old); got.status != http.StatusUnauthorized {
-		t.Fatalf("a void token is answered %d", got.status)
+		t.Fatalf("with a revoked token: status %d, want 401", got.status)
 	}
 }
 
@@ -146,7 +146,7 @@ func TestTokens_singleModeKeepsOneOfConcurrentTokens(t *testing.T) {
 	wg.Wait()
 	list := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: path + "/scim-tokens"})
 	if left := list["scim_tokens"].([]any); len(left) != 1 {
-		t.Fatalf("%d tokens live", len(left))
+		t.Fatalf("%d tokens are active, want 1", len(left))
 	}
 }
 
@@ -156,7 +156,7 @@ func TestSCIMClients_createApproveAndDelete(t *testing.T) {
 	created := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: path, body: `{"name":"Okta","redirect_uris":["https://idp.example/back"]}`})
 	secret := created["client_secret"].(string)
 	if !strings.HasPrefix(secret, "dom_us_client_") || created["token_url"] != "https://us.example.com/oauth/token" {
-		t.Fatalf("made %v", created)
+		t.Fatalf("created client = %v", created)
 	}
 	clientPath := path + "/" + created["id"].(string)
 	approval := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: clientPath + "/approvals"})
@@ -205,15 +205,15 @@ func TestExtensionSchemas_putValidateAndDelete(t *testing.T) {
 		status int
 		field  string
 	}{
-		"narrower":    {strings.Replace(document, `"number"`, `"other"`, 1), http.StatusConflict, "number"},
-		"other id":    {strings.Replace(document, "Badge:1.0", "Badge:2.0", 1), http.StatusBadRequest, "id"},
-		"resource":    {strings.Replace(document, `"User",`, `"Device",`, 1), http.StatusBadRequest, "resource"},
-		"no resource": {strings.Replace(document, `"resource":"User",`, ``, 1), http.StatusBadRequest, "resource"},
-		"type":        {strings.Replace(document, `"string"`, `"text"`, 1), http.StatusBadRequest, "attributes[0].type"},
-		"doubled":     {strings.Replace(document, `"name":"Badge"`, `"name":"Badge","name":"x"`, 1), http.StatusBadRequest, "name"},
-		"list":        {"[]", http.StatusBadRequest, ""},
-		"deep":        {`{"resource":"User","id":"x","attributes":[` + strings.Repeat(`{"a":[`, 20000), http.StatusBadRequest, ""},
-		"oversized":   {strings.Repeat(" ", 2<<20) + document, http.StatusRequestEntityTooLarge, ""},
+		"removed attribute": {strings.Replace(document, `"number"`, `"other"`, 1), http.StatusConflict, "number"},
+		"other id":          {strings.Replace(document, "Badge:1.0", "Badge:2.0", 1), http.StatusBadRequest, "id"},
+		"resource":          {strings.Replace(document, `"User",`, `"Device",`, 1), http.StatusBadRequest, "resource"},
+		"no resource":       {strings.Replace(document, `"resource":"User",`, ``, 1), http.StatusBadRequest, "resource"},
+		"type":              {strings.Replace(document, `"string"`, `"text"`, 1), http.StatusBadRequest, "attributes[0].type"},
+		"duplicate key":     {strings.Replace(document, `"name":"Badge"`, `"name":"Badge","name":"x"`, 1), http.StatusBadRequest, "name"},
+		"list":              {"[]", http.StatusBadRequest, ""},
+		"deep":              {`{"resource":"User","id":"x","attributes":[` + strings.Repeat(`{"a":[`, 20000), http.StatusBadRequest, ""},
+		"oversized":         {strings.Repeat(" ", 2<<20) + document, http.StatusRequestEntityTooLarge, ""},
 	} {
 		t.Run(name, func(*testing.T) {
 			o.wantProblem(adminRequest{method: "PUT", path: schemaPath, body: test.body}, test.status, test.field)
@@ -263,7 +263,7 @@ func TestUsers_inviteConvertAndRestore(t *testing.T) {
 	ann := s.mustDo(http.StatusCreated, adminRequest{method: "POST", path: s.path + "/users", body: `{"email":"ann@acme.example","display_name":"Ann"}`})
 	id := ann["id"].(string)
 	if got := s.sendSCIM("GET", "/Users/"+id, ""); got.status != http.StatusNotFound {
-		t.Fatalf("the IdP sees a hand-made user: %d %s", got.status, got.body)
+		t.Fatalf("the IdP can see an invited user: %d %s", got.status, got.body)
 	}
 	s.wantProblem(adminRequest{method: "POST", path: s.path + "/users", body: `{"email":"IDP@acme.example"}`}, http.StatusConflict, "userName")
 	for query, want := range map[string]int{
@@ -288,7 +288,7 @@ func TestUsers_inviteConvertAndRestore(t *testing.T) {
 		t.Fatalf("converted again %v", again)
 	}
 	if got := s.sendSCIM("GET", "/Users/"+id, ""); got.status != http.StatusOK || !strings.Contains(got.body, `"displayName":"Ann"`) {
-		t.Fatalf("the IdP does not see what was handed over: %d %s", got.status, got.body)
+		t.Fatalf("the IdP cannot see the converted user: %d %s", got.status, got.body)
 	}
 	s.wantProblem(adminRequest{method: "POST", path: s.path + "/users/convert", body: `{"ids":[],"to":"scim"}`}, http.StatusBadRequest, "ids")
 	s.wantProblem(adminRequest{method: "POST", path: s.path + "/users/convert", body: `{"ids":["x"],"to":"root"}`}, http.StatusBadRequest, "to")
@@ -389,13 +389,13 @@ func TestDryRun_reportsEffectsWithoutApplyingThem(t *testing.T) {
 	result := s.mustDo(http.StatusOK, adminRequest{method: "POST", path: dryRunPath, body: `{"method":"PATCH","path":"/Users/` + id + `","body":` + patch + `}`})
 	effects := result["effects"].([]any)
 	if result["status"] != 200.0 || len(effects) != 1 || effects[0].(map[string]any)["changed"] != true || len(result["courtesies"].([]any)) == 0 {
-		t.Fatalf("it would %v", result)
+		t.Fatalf("dry run result = %v", result)
 	}
 	if got := s.sendSCIM("GET", "/Users/"+id, ""); !strings.Contains(got.body, `"active":true`) {
 		t.Fatalf("a dry run changed %s", got.body)
 	}
 	if log := s.mustDo(http.StatusOK, adminRequest{method: "GET", path: s.path + "/sync-log"}); len(log["sync_log"].([]any)) != 1 {
-		t.Fatalf("a dry run is logged: %v", log)
+		t.Fatalf("a dry run was logged: %v", log)
 	}
 	list := s.mustDo(http.StatusOK, adminRequest{method: "POST", path: dryRunPath, body: `{"method":"GET","path":"/Users?filter=userName eq \"ann@acme.example\""}`})
 	if list["status"] != 200.0 || list["body"].(map[string]any)["totalResults"] != 1.0 {

@@ -30,10 +30,10 @@ func TestAPI_rejectsInvalidBodies(t *testing.T) {
 				adminRequest
 				want int
 			}{
-				"no JSON":        {adminRequest{body: `{"a":`}, http.StatusBadRequest},
-				"nothing":        {adminRequest{contentType: "application/json"}, http.StatusBadRequest},
+				"truncated JSON": {adminRequest{body: `{"a":`}, http.StatusBadRequest},
+				"empty body":     {adminRequest{contentType: "application/json"}, http.StatusBadRequest},
 				"a list":         {adminRequest{body: `[]`}, http.StatusBadRequest},
-				"unknown member": {adminRequest{body: `{"colour":"blue"}`}, http.StatusBadRequest},
+				"unknown field":  {adminRequest{body: `{"colour":"blue"}`}, http.StatusBadRequest},
 				"not UTF-8":      {adminRequest{body: "{\"\xff\":1}"}, http.StatusBadRequest},
 				"two values":     {adminRequest{body: `{}{}`}, http.StatusBadRequest},
 				"a form":         {adminRequest{body: "a=b", contentType: "application/x-www-form-urlencoded"}, http.StatusUnsupportedMediaType},
@@ -65,7 +65,7 @@ func TestConnectionRequests_fromDraftToActive(t *testing.T) {
 	path := e.path + "/connection-requests/" + created["id"].(string)
 	if created["state"] != "draft" || created["issuer"] != issuer.URL || created["client_secret_state"] != "given" || created["response_mode"] != "form_post" ||
 		created["redirect_uri"] != "https://us.example.com/signin-oidc" || created["note"] != "" {
-		t.Fatalf("made %v", created)
+		t.Fatalf("created request = %v", created)
 	}
 	discovery := created["discovery"].(map[string]any)
 	if discovery["token_endpoint"] != issuer.URL+"/token" || len(discovery["warnings"].([]any)) != 4 {
@@ -87,7 +87,7 @@ func TestConnectionRequests_fromDraftToActive(t *testing.T) {
 	step(e.owner, "submit", `{}`, http.StatusConflict) // replayed
 	queue := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: "/api/v1/connection-requests?state=submitted"})["connection_requests"].([]any)
 	if !slices.ContainsFunc(queue, func(r any) bool { return r.(map[string]any)["id"] == created["id"] }) {
-		t.Fatalf("the queue has %v", queue)
+		t.Fatalf("the new request is missing from the submitted requests: %v", queue)
 	}
 	var fields []string
 	for _, change := range submitted["changes"].([]any) {
@@ -98,7 +98,7 @@ func TestConnectionRequests_fromDraftToActive(t *testing.T) {
 		"acr_values", "shared_redirect", "just_in_time", "domains", "enabled", "organization.domains", "break_glass", "phone.may_change", "phone.must_confirm",
 	}
 	if !slices.Equal(fields, want) {
-		t.Fatalf("changes are of %v", fields)
+		t.Fatalf("changed fields = %v", fields)
 	}
 	o.wantProblem(adminRequest{method: "POST", path: path + "/approve", body: `{}`}, http.StatusBadRequest, "version")
 	o.wantProblem(adminRequest{method: "POST", path: path + "/approve", body: `{"version":1}`}, http.StatusPreconditionFailed, "version")
@@ -106,7 +106,7 @@ func TestConnectionRequests_fromDraftToActive(t *testing.T) {
 	step("", "approve", fmt.Sprintf(`{"version":%.0f,"trust_shared_callback":true}`, submitted["version"]), http.StatusOK)
 	active := step(e.breakGlass, "activate", `{}`, http.StatusOK)
 	if active["state"] != "active" || len(active["changes"].([]any)) != 0 || active["client_secret_state"] != "kept" {
-		t.Fatalf("in force %v", active)
+		t.Fatalf("activated request = %v", active)
 	}
 	conn := o.mustDo(http.StatusOK, withSession(e.owner, adminRequest{method: "GET", path: e.path + "/connections/" + active["connection"].(string)}))
 	if conn["enabled"] != true || conn["rotating"] != false || conn["client_secret_expires_at"] != "2099-01-31T12:00:00Z" || conn["just_in_time"] != true ||
@@ -119,7 +119,7 @@ func TestConnectionRequests_fromDraftToActive(t *testing.T) {
 	}
 	for _, text := range []string{o.logs.String(), o.do(adminRequest{method: "GET", path: path}).body, fmt.Sprint(conn), fmt.Sprint(active), o.do(adminRequest{method: "GET", path: e.path + "/audit"}).body} {
 		if strings.Contains(text, canary) {
-			t.Fatal("the secret is shown")
+			t.Fatal("the client secret appears in a response or in the logs")
 		}
 	}
 	step("", "disable", `{}`, http.StatusOK)
@@ -179,7 +179,7 @@ func TestConnectionRequests_rejectsUnsafeIssuers(t *testing.T) {
 			body: fmt.Sprintf(`{"issuer":%q,"client_id":"x"}`, authority)}, http.StatusBadRequest, "issuer")
 		for _, word := range []string{"refused", "169.254", "dial", "connect:"} {
 			if strings.Contains(problem["detail"].(string), word) {
-				t.Errorf("%s: the owner reads %q", authority, problem["detail"])
+				t.Errorf("%s: the error reveals network details: %q", authority, problem["detail"])
 			}
 		}
 	}
@@ -195,7 +195,7 @@ func TestDomains(t *testing.T) {
 	record := created["record"].(map[string]any)
 	path := e.path + "/domains/corp.example"
 	if created["state"] != "pending" || record["name"] != "_domicile-challenge.corp.example" || record["type"] != "TXT" {
-		t.Fatalf("made %v", created)
+		t.Fatalf("created domain = %v", created)
 	}
 	verify := func() map[string]any {
 		t.Helper()
@@ -243,7 +243,7 @@ func TestSessionsAndLinks(t *testing.T) {
 		t.Fatalf("sessions %v", all)
 	}
 	if userSessions := list("?user=" + url.QueryEscape(e.params["user"])); len(userSessions) != 2 || userSessions[0].(map[string]any)["kind"] != "local" || userSessions[1].(map[string]any)["kind"] != "sso" {
-		t.Fatalf("hers %v", userSessions)
+		t.Fatalf("sessions of the user = %v", userSessions)
 	}
 	o.wantProblem(adminRequest{method: "GET", path: e.path + "/sessions?user=nobody"}, http.StatusNotFound, "")
 	o.wantProblem(adminRequest{method: "GET", path: e.path + "/sessions?page_token=AAAA"}, http.StatusBadRequest, "page_token")
@@ -259,12 +259,12 @@ func TestSessionsAndLinks(t *testing.T) {
 	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: e.path + "/users/" + e.params["user"] + "/links"})
 	o.wantProblem(adminRequest{method: "DELETE", path: e.path + "/users/nobody/links"}, http.StatusNotFound, "")
 	if userSessions := list("?user=" + e.params["user"]); len(userSessions) != 1 {
-		t.Fatalf("the session through the link is still there: %v", userSessions)
+		t.Fatalf("the session opened through the deleted link still exists: %v", userSessions)
 	}
 	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: e.path + "/users/" + e.params["user"] + "/sessions"})
 	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: e.path + "/users/" + e.params["user"] + "/sessions"})
 	if got := o.do(adminRequest{method: "GET", path: "/api/v1/session", session: e.member}); got.status != http.StatusUnauthorized {
-		t.Fatalf("a session that was ended is answered %d", got.status)
+		t.Fatalf("request with a revoked session: status %d, want 401", got.status)
 	}
 	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: e.path + "/sessions/" + e.params["session"]})
 	o.wantProblem(adminRequest{method: "DELETE", path: e.path + "/sessions/" + e.params["session"]}, http.StatusNotFound, "")

@@ -67,18 +67,18 @@ func TestSignIns_filtersAndAuthorizesList(t *testing.T) {
 		}
 	}
 	if len(paged) != len(all) {
-		t.Errorf("%d rows in pages of one, %d in one page", len(paged), len(all))
+		t.Errorf("got %d rows with page size 1, but %d in a single page", len(paged), len(all))
 	}
 	o.wantProblem(adminRequest{method: "GET", path: e.path + "/sign-ins?page_token=AAAA"}, http.StatusBadRequest, "page_token")
 	o.wantProblem(adminRequest{method: "GET", path: e.path + "/sign-ins?page_size=201"}, http.StatusBadRequest, "page_size")
 	o.wantProblem(adminRequest{method: "GET", path: e.path + "/sign-ins?outcome=late"}, http.StatusBadRequest, "outcome")
 	o.wantProblem(adminRequest{method: "GET", path: organizationsPath + "/nowhere/sign-ins"}, http.StatusNotFound, "")
-	for name, session := range map[string]string{"break glass": e.breakGlass, "a person": e.member, "another's owner": other.owner} {
+	for name, session := range map[string]string{"break glass": e.breakGlass, "regular user": e.member, "owner of another organization": other.owner} {
 		if got := o.do(adminRequest{method: "GET", path: e.path + "/sign-ins", session: session}); got.status < http.StatusForbidden || got.status > http.StatusNotFound {
 			t.Errorf("%s: status %d", name, got.status)
 		}
 	}
 	if got := o.do(adminRequest{method: "GET", path: e.path + "/sign-ins", session: "none"}); got.status != http.StatusUnauthorized {
-		t.Errorf("nobody: status %d", got.status)
+		t.Errorf("invalid session: status %d", got.status)
 	}
 }

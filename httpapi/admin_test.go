@@ -76,7 +76,7 @@ func TestOrganizations_list(t *testing.T) {
 		token, _ = page["next_page_token"].(string)
 	}
 	if len(seen) != 5 || token != "" {
-		t.Fatalf("seen %v, then %q", seen, token)
+		t.Fatalf("listed %v, final page token %q", seen, token)
 	}
 	bySlug := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: organizationsPath + "?slug=org-3"})
 	if found := bySlug["organizations"].([]any); len(found) != 1 {
@@ -119,21 +119,21 @@ func TestTokens(t *testing.T) {
 	text := token["token"].(string)
 	if !strings.HasPrefix(text, "dom_us_") || !strings.HasPrefix(token["scim_base"].(string), "https://us.example.com/scim/v2") ||
 		token["expires_at"] != nil || !strings.HasSuffix(text, token["hint"].(string)) {
-		t.Fatalf("made %v", token)
+		t.Fatalf("created token = %v", token)
 	}
 	view, err := o.ledger.View(t.Context(), state.Local())
 	if err != nil {
 		t.Fatal(err)
 	}
 	if stored, ok := view.TokenByHash(seal.HashToken(text)); !ok || string(stored.ID) != token["id"] {
-		t.Fatal("the ledger does not know the token")
+		t.Fatal("the token is not stored in the ledger")
 	}
 	list := o.do(adminRequest{method: "GET", path: path})
 	if !strings.Contains(list.body, `"2099-01-31T10:00:00Z"`) || !strings.Contains(list.body, "Entra") {
 		t.Fatalf("listed %s", list.body)
 	}
 	if strings.Contains(list.body, text) || strings.Contains(list.body, `"token"`) || strings.Contains(o.logs.String(), text) {
-		t.Fatal("the token is shown again")
+		t.Fatal("the token appears in the list or in the logs")
 	}
 	tokenPath := path + "/" + token["id"].(string)
 	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: tokenPath})
@@ -151,7 +151,7 @@ func TestConnections(t *testing.T) {
 	discovery := created["discovery"].(map[string]any)
 	if created["issuer"] != issuer.URL || discovery["token_endpoint"] != issuer.URL+"/token" || created["enabled"] != true ||
 		created["redirect_uri"] != "https://us.example.com/signin-oidc/"+created["id"].(string) || created["auth_method"] != "client_secret_basic" {
-		t.Fatalf("made %v", created)
+		t.Fatalf("created connection = %v", created)
 	}
 	put := o.mustDo(http.StatusOK, adminRequest{method: "PUT", path: connPath, body: body(`,"auth_method":"client_secret_post","enabled":false`)})
 	if put["enabled"] != false || put["auth_method"] != "client_secret_post" || !sameJSON(put["scopes"], []string{}) {
@@ -160,7 +160,7 @@ func TestConnections(t *testing.T) {
 	got, list := o.do(adminRequest{method: "GET", path: connPath}), o.do(adminRequest{method: "GET", path: path})
 	for _, text := range []string{got.body, list.body, o.logs.String()} {
 		if strings.Contains(text, "hush") || strings.Contains(text, "client_secret\"") || strings.Contains(text, "sealed") {
-			t.Fatalf("the secret, or its seal, is shown: %s", text)
+			t.Fatalf("the client secret is exposed in plain or encrypted form: %s", text)
 		}
 	}
 	if !strings.Contains(list.body, created["id"].(string)) {
@@ -224,7 +224,7 @@ func TestAdmin_everyRouteRequiresAuthentication(t *testing.T) {
 		}
 	}
 	if checked < 40 {
-		t.Fatalf("only %d routes want a token", checked)
+		t.Fatalf("only %d routes accept the operator token", checked)
 	}
 }
 
@@ -259,21 +259,21 @@ func TestAdmin_validatesRequestBodies(t *testing.T) {
 			status            int
 			field             string
 		}{
-			"no body":         {"", "application/json", http.StatusBadRequest, ""},
-			"not JSON":        {"slug=acme", "", http.StatusBadRequest, ""},
-			"cut":             {a.body[:len(a.body)-1], "", http.StatusBadRequest, ""},
-			"two values":      {a.body + a.body, "", http.StatusBadRequest, ""},
-			"array":           {"[]", "", http.StatusBadRequest, ""},
-			"null":            {"null", "", http.StatusBadRequest, ""},
-			"unknown key":     {`{"color":"red"}`, "", http.StatusBadRequest, "color"},
-			"key of a case":   {`{"` + strings.ToUpper(first) + `":"x"}`, "", http.StatusBadRequest, strings.ToUpper(first)},
-			"wrong type":      {`{"` + first + `":5}`, "", http.StatusBadRequest, first},
-			"nested":          {`{"` + first + `":{"a":[[[]]]}}`, "", http.StatusBadRequest, first},
-			"twice":           {`{"` + first + `":"x","` + first + `":"y"}`, "", http.StatusBadRequest, first},
-			"oversized":       {`{"` + first + `":"` + strings.Repeat("x", 2<<20) + `"}`, "", http.StatusRequestEntityTooLarge, ""},
-			"form":            {a.body, "application/x-www-form-urlencoded", http.StatusUnsupportedMediaType, ""},
-			"text":            {a.body, "text/plain", http.StatusUnsupportedMediaType, ""},
-			"no content type": {a.body, " ", http.StatusUnsupportedMediaType, ""},
+			"no body":           {"", "application/json", http.StatusBadRequest, ""},
+			"not JSON":          {"slug=acme", "", http.StatusBadRequest, ""},
+			"truncated":         {a.body[:len(a.body)-1], "", http.StatusBadRequest, ""},
+			"two values":        {a.body + a.body, "", http.StatusBadRequest, ""},
+			"array":             {"[]", "", http.StatusBadRequest, ""},
+			"null":              {"null", "", http.StatusBadRequest, ""},
+			"unknown key":       {`{"color":"red"}`, "", http.StatusBadRequest, "color"},
+			"key in upper case": {`{"` + strings.ToUpper(first) + `":"x"}`, "", http.StatusBadRequest, strings.ToUpper(first)},
+			"wrong type":        {`{"` + first + `":5}`, "", http.StatusBadRequest, first},
+			"nested":            {`{"` + first + `":{"a":[[[]]]}}`, "", http.StatusBadRequest, first},
+			"duplicate key":     {`{"` + first + `":"x","` + first + `":"y"}`, "", http.StatusBadRequest, first},
+			"oversized":         {`{"` + first + `":"` + strings.Repeat("x", 2<<20) + `"}`, "", http.StatusRequestEntityTooLarge, ""},
+			"form":              {a.body, "application/x-www-form-urlencoded", http.StatusUnsupportedMediaType, ""},
+			"text":              {a.body, "text/plain", http.StatusUnsupportedMediaType, ""},
+			"no content type":   {a.body, " ", http.StatusUnsupportedMediaType, ""},
 		} {
 			t.Run(a.method+" "+a.path+" "+name, func(*testing.T) {
 				o.wantProblem(adminRequest{method: a.method, path: a.path, body: test.body, contentType: test.contentType}, test.status, test.field)
@@ -286,7 +286,7 @@ func TestAdmin_validatesRequestBodies(t *testing.T) {
 	o.wantProblem(adminRequest{method: "POST", path: organizationsPath, body: `{"slug":"x","name":"x","scim_profile":"lax"}`}, http.StatusBadRequest, "scim_profile")
 	o.wantProblem(adminRequest{method: "POST", path: organizationsPath, body: `{"slug":"up!","name":"x"}`}, http.StatusBadRequest, "slug")
 	for body, want := range map[string]string{
-		"{\"slug\":\"x\",\"name\":\"\xff\"}":     "the body must be UTF-8",
+		"{\"slug\":\"x\",\"name\":\"\xff\"}":     "the request body must be valid UTF-8",
 		`{"slug":"x","name":"\ud800"}`:           "name contains a character that was lost in copying (U+FFFD)",
 		`{"slug":"x","name":"a\u0007b"}`:         "name must not hold control characters",
 		"{\"slug\":\"x\",\"name\":\"a\u2028b\"}": "name must not hold control characters",
@@ -297,7 +297,7 @@ func TestAdmin_validatesRequestBodies(t *testing.T) {
 		}
 		problem := o.wantProblem(adminRequest{method: "POST", path: organizationsPath, body: body}, http.StatusBadRequest, field)
 		if problem["detail"] != want {
-			t.Errorf("%q is refused with %q, want %q", body, problem["detail"], want)
+			t.Errorf("%q was rejected with %q, want %q", body, problem["detail"], want)
 		}
 	}
 }
@@ -316,7 +316,7 @@ func TestAdmin_rejectsUnexpectedBody(t *testing.T) {
 		}
 	}
 	if len(requests) != 9 {
-		t.Fatalf("%d routes read no body", len(requests))
+		t.Fatalf("got %d routes without a body, want 9", len(requests))
 	}
 	for _, a := range requests {
 		for name, body := range map[string]string{
@@ -324,8 +324,8 @@ func TestAdmin_rejectsUnexpectedBody(t *testing.T) {
 		} {
 			t.Run(a.method+" "+a.path+" "+name, func(t *testing.T) {
 				a.body = body
-				if problem := o.wantProblem(a, http.StatusBadRequest, ""); problem["detail"] != "no body is expected here; send none" {
-					t.Errorf("refused with %v", problem["detail"])
+				if problem := o.wantProblem(a, http.StatusBadRequest, ""); problem["detail"] != "this operation does not accept a request body" {
+					t.Errorf("rejected with %v", problem["detail"])
 				}
 			})
 		}
@@ -333,7 +333,7 @@ func TestAdmin_rejectsUnexpectedBody(t *testing.T) {
 		o.wantProblem(a, http.StatusRequestEntityTooLarge, "")
 	}
 	if members := o.cluster.Survey(t.Context()); len(members) != 3 || !members[0].Leader {
-		t.Errorf("an order with a body was followed: %+v", members)
+		t.Errorf("a request with an unexpected body was executed: %+v", members)
 	}
 	for _, body := range []string{"", "{}", " { }\n"} {
 		o.mustDo(http.StatusNoContent, adminRequest{method: "POST", path: "/api/v1/leader/transfer", body: body})
@@ -387,10 +387,10 @@ func TestAdmin_reportsServerErrorsWithoutDetails(t *testing.T) {
 		status int
 		retry  string
 	}{
-		"no leader": {directory.Unavailable(1500*time.Millisecond, nil, "no leader"), http.StatusServiceUnavailable, "2"},
-		"expired":   {directory.Errorf(directory.KindExpired, "", "late"), http.StatusServiceUnavailable, "1"},
-		"ours":      {errors.New("disk secret-detail"), http.StatusInternalServerError, ""},
-		"internal":  {directory.Errorf(directory.KindInternal, "x", "secret-detail"), http.StatusInternalServerError, ""},
+		"no leader":        {directory.Unavailable(1500*time.Millisecond, nil, "no leader"), http.StatusServiceUnavailable, "2"},
+		"expired":          {directory.Errorf(directory.KindExpired, "", "late"), http.StatusServiceUnavailable, "1"},
+		"unexpected error": {errors.New("disk secret-detail"), http.StatusInternalServerError, ""},
+		"internal":         {directory.Errorf(directory.KindInternal, "x", "secret-detail"), http.StatusInternalServerError, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			o.ledger.BeforeApply(func(command.Command) error { return test.err })
@@ -402,7 +402,7 @@ func TestAdmin_reportsServerErrorsWithoutDetails(t *testing.T) {
 		})
 	}
 	if !strings.Contains(o.logs.String(), "secret-detail") {
-		t.Fatal("the cause of a fault is not in the log")
+		t.Fatal("the cause of the internal error was not logged")
 	}
 	t.Run("panic", func(t *testing.T) {
 		o.ledger.BeforeApply(func(command.Command) error { panic("someone@acme.example") })
@@ -425,6 +425,6 @@ func TestAdmin_recordsOperatorAsActor(t *testing.T) {
 	})
 	o.createOrganization("acme")
 	if len(actors) == 0 || slices.ContainsFunc(actors, func(actor string) bool { return actor != "operator" }) {
-		t.Errorf("written in the name of %q", actors)
+		t.Errorf("actors = %q, want only the operator", actors)
 	}
 }

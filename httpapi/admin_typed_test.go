@@ -16,7 +16,7 @@ func TestAdmin_trimsAndValidatesRedirectURIs(t *testing.T) {
 	created := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: "/api/v1/applications",
 		body: `{"name":"Shop","redirect_uris":["http://127.0.0.1/cb ","\"https://Shop.example/cb\""],"post_logout_redirect_uris":["\u201chttps://shop.example/\u201d"]}`})
 	if !sameJSON(created["redirect_uris"], []string{"http://127.0.0.1/cb", "https://Shop.example/cb"}) || !sameJSON(created["post_logout_redirect_uris"], []string{"https://shop.example/"}) {
-		t.Errorf("made %v", created)
+		t.Errorf("created application = %v", created)
 	}
 	for uri, reason := range map[string]string{
 		"https://a.example/cb https://b.example/cb": "several addresses", "https://a.example/cb,https://b.example/cb": "several addresses", "https://a.example/*": "to the letter",
@@ -57,7 +57,7 @@ func TestAccess_matchesGroupNamesLeniently(t *testing.T) {
 			names = append(names, team.(map[string]any)["name"].(string))
 		}
 		if got := strings.Join(names, " "); got != teams {
-			t.Errorf("%s makes %q, want %q: %v", filter, got, teams, access["auto"])
+			t.Errorf("filter %s creates teams %q, want %q: %v", filter, got, teams, access["auto"])
 		}
 	}
 	for _, filter := range []string{"^eng-.*$", "eng%"} {

@@ -93,16 +93,16 @@ func (o *adminEnv) wantProblem(a adminRequest, status int, field string) map[str
 	got := o.do(a)
 	var problem map[string]any
 	if err := json.Unmarshal([]byte(got.body), &problem); err != nil {
-		o.t.Fatalf("%s %s: %d is no problem: %v\n%s", a.method, a.path, got.status, err, got.body)
+		o.t.Fatalf("%s %s: response with status %d is not a problem document: %v\n%s", a.method, a.path, got.status, err, got.body)
 	}
 	if got.status != status || problem["status"] != float64(status) || got.header.Get("Content-Type") != "application/problem+json" {
 		o.t.Fatalf("%s %s: %d, want %d\n%s", a.method, a.path, got.status, status, got.body)
 	}
 	if f, _ := problem["field"].(string); f != field {
-		o.t.Fatalf("%s %s: about field %q, want %q\n%s", a.method, a.path, f, field, got.body)
+		o.t.Fatalf("%s %s: field = %q, want %q\n%s", a.method, a.path, f, field, got.body)
 	}
 	if problem["type"] == "" || problem["title"] == "" || problem["request_id"] != got.header.Get("X-Request-Id") {
-		o.t.Fatalf("half a problem: %s", got.body)
+		o.t.Fatalf("incomplete problem document: %s", got.body)
 	}
 	return problem
 }

@@ -13,12 +13,12 @@ import (
 func (a *server) renderResubmitPage(c *gin.Context) error {
 	page := ui.Message{
 		Frame: a.frame("Your session has ended"), Tone: ui.ToneNotice, Heading: "Your session has ended",
-		Text:   "Your input is still here.",
-		Advice: "Sign in in a new tab, then return to this page and submit the form again. If you used a link to get here, open it again.",
-		Action: "Sign in in a new tab", Link: withReturnTo(pathLogin, c.Request.URL.RequestURI()), Typed: c.Request.PostForm,
+		Text:   "Your input has been preserved.",
+		Advice: "Open a new tab and sign in, then return to this page and submit the form again. If you used a link to get here, open it again.",
+		Action: "Sign in using a new tab", Link: withReturnTo(pathLogin, c.Request.URL.RequestURI()), Typed: c.Request.PostForm,
 	}
 	if c.Param("organization") == "" {
-		page.Advice, page.Action = "The command “domicile console” prints a link for the operator. Open it in a new tab, then return to this page and submit the form again.", ""
+		page.Advice, page.Action = "Run “domicile console” to get an operator link. Open the link in a new tab, then return to this page and submit the form again.", ""
 	}
 	return a.render(c, http.StatusUnauthorized, page)
 }

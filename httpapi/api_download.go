@@ -40,7 +40,7 @@ func (a *server) sendDownload(c *gin.Context, media string, download *api.Downlo
 	}
 	err = download.Write(ctx, dst)
 	if err != nil && c.Writer.Written() {
-		a.Logger.LogAttrs(ctx, slog.LevelWarn, "a download was cut off", slog.String("path", c.FullPath()), slog.Any("error", err))
+		a.Logger.LogAttrs(ctx, slog.LevelWarn, "download interrupted", slog.String("path", c.FullPath()), slog.Any("error", err))
 		telemetry.EventFrom(ctx).SetError("cut off")
 		panic(http.ErrAbortHandler) // a partial download must not look complete
 	}
@@ -65,7 +65,7 @@ func startStream(c *gin.Context, contentType string) (streamWriter, error) {
 // request's context.
 func clearReadDeadline(c *gin.Context) error {
 	if err := http.NewResponseController(c.Writer).SetReadDeadline(time.Time{}); err != nil {
-		return fmt.Errorf("lift the bound on the request: %w", err)
+		return fmt.Errorf("clear read deadline: %w", err)
 	}
 	return nil
 }

@@ -24,7 +24,7 @@ func TestAPI_everyOperationIsImplemented(t *testing.T) {
 	for _, r := range apiRoutes() {
 		call := api.Call{Caller: api.Caller{Authority: api.Operator}, Organization: "acme"}
 		if operation, err := services.Console.Authorize(r.Spec, call); err != nil || operation.ID != r.ID {
-			t.Errorf("nobody runs %s: %v", r.ID, err)
+			t.Errorf("operation %s has no implementation: %v", r.ID, err)
 		}
 	}
 }

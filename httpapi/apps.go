@@ -112,7 +112,7 @@ func (a *server) issueAppTokens(c *gin.Context) error {
 func (a *server) getUserinfo(c *gin.Context) error {
 	token, ok := bearerToken(c.Request)
 	if !ok {
-		return directory.Errorf(directory.KindUnauthenticated, "", "send the access token: Authorization: Bearer ...")
+		return directory.Errorf(directory.KindUnauthenticated, "", "an access token is required; send it as Authorization: Bearer <token>")
 	}
 	claims, err := a.Apps.Userinfo(c.Request.Context(), token)
 	if err != nil {

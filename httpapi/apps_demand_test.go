@@ -77,7 +77,7 @@ func (s *appEnv) authTime(code string) time.Time {
 func (s *appEnv) checkRecentAuthTime(code string) {
 	s.testEnv.t.Helper()
 	if age := s.ledger.Now().Sub(s.authTime(code)); age > 5*time.Second || age < -5*time.Second {
-		s.testEnv.t.Errorf("the ID token says that the person authenticated %s ago", age)
+		s.testEnv.t.Errorf("the auth_time of the ID token is %s old", age)
 	}
 }
 
@@ -90,14 +90,14 @@ func TestApps_forwardsPromptAndMaxAge(t *testing.T) {
 		pairs          []string
 		prompt, maxAge string
 	}{
-		"prompt=login":               {pairs: []string{"prompt", "login"}, prompt: "login"},
-		"max_age":                    {pairs: []string{"max_age", "600"}, maxAge: "600"},
-		"max_age=0":                  {pairs: []string{"max_age", "0"}, prompt: "login"},
-		"both":                       {pairs: []string{"prompt", "login", "max_age", "600"}, prompt: "login", maxAge: "600"},
-		"select_account":             {pairs: []string{"prompt", "select_account"}, prompt: "select_account"},
-		"more than the connection":   {directory.ConnectionSettings{Prompt: "select_account", MaxAge: 1800}, []string{"prompt", "login", "max_age", "60"}, "login", "60"},
-		"less than the connection":   {directory.ConnectionSettings{Prompt: "login", MaxAge: 30}, []string{"prompt", "select_account", "max_age", "600"}, "login", "30"},
-		"nothing, to the connection": {directory.ConnectionSettings{Prompt: "login", MaxAge: 30}, []string{"id_token_hint", ""}, "login", "30"},
+		"prompt=login":                    {pairs: []string{"prompt", "login"}, prompt: "login"},
+		"max_age":                         {pairs: []string{"max_age", "600"}, maxAge: "600"},
+		"max_age=0":                       {pairs: []string{"max_age", "0"}, prompt: "login"},
+		"both":                            {pairs: []string{"prompt", "login", "max_age", "600"}, prompt: "login", maxAge: "600"},
+		"select_account":                  {pairs: []string{"prompt", "select_account"}, prompt: "select_account"},
+		"stricter than the connection":    {directory.ConnectionSettings{Prompt: "select_account", MaxAge: 1800}, []string{"prompt", "login", "max_age", "60"}, "login", "60"},
+		"less strict than the connection": {directory.ConnectionSettings{Prompt: "login", MaxAge: 30}, []string{"prompt", "select_account", "max_age", "600"}, "login", "30"},
+		"nothing, to the connection":      {directory.ConnectionSettings{Prompt: "login", MaxAge: 30}, []string{"id_token_hint", ""}, "login", "30"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newAppEnv(t, false)
@@ -114,7 +114,7 @@ func TestApps_forwardsPromptAndMaxAge(t *testing.T) {
 			s.activeNode.Store(1)
 			idpURL := s.startSignInReturningTo(b, returnTo)
 			if q := idpURL.Query(); q.Get("prompt") != test.prompt || q.Get("max_age") != test.maxAge {
-				t.Errorf("the provider is asked with prompt %q, max_age %q", q.Get("prompt"), q.Get("max_age"))
+				t.Errorf("the identity provider received prompt %q, max_age %q", q.Get("prompt"), q.Get("max_age"))
 			}
 			if hint := idpURL.Query().Get("login_hint"); (hint == "") != (strings.Contains(strings.Join(test.pairs, " "), "select_account")) {
 				t.Errorf("login_hint %q", hint)
@@ -146,16 +146,16 @@ func TestApps_reauthenticationCannotBeBypassed(t *testing.T) {
 		fault oidctest.Fault
 		run   func(s *appEnv, b *oidctest.Browser, returnTo string) reply
 	}{
-		"form leads elsewhere": {"", func(s *appEnv, b *oidctest.Browser, returnTo string) reply {
+		"different return URL": {"", func(s *appEnv, b *oidctest.Browser, returnTo string) reply {
 			return s.signInAndResume(b, s.startSignInReturningTo(b, "/"), returnTo)
 		}},
-		"form leads elsewhere, no time": {oidctest.AuthTimeMissing, func(s *appEnv, b *oidctest.Browser, returnTo string) reply {
+		"different return URL, no auth_time": {oidctest.AuthTimeMissing, func(s *appEnv, b *oidctest.Browser, returnTo string) reply {
 			return s.signInAndResume(b, s.startSignInReturningTo(b, "/"), returnTo)
 		}},
-		"form leads nearly there, no time": {oidctest.AuthTimeMissing, func(s *appEnv, b *oidctest.Browser, returnTo string) reply {
+		"modified return URL, no auth_time": {oidctest.AuthTimeMissing, func(s *appEnv, b *oidctest.Browser, returnTo string) reply {
 			return s.signInAndResume(b, s.startSignInReturningTo(b, returnTo+"&x=1"), returnTo)
 		}},
-		"provider's request": {"", func(s *appEnv, b *oidctest.Browser, returnTo string) reply {
+		"prompt removed from the IdP request": {"", func(s *appEnv, b *oidctest.Browser, returnTo string) reply {
 			idpURL := s.startSignInReturningTo(b, returnTo)
 			q := idpURL.Query()
 			q.Del("prompt")
@@ -172,7 +172,7 @@ func TestApps_reauthenticationCannotBeBypassed(t *testing.T) {
 				s.configureIdP("", test.fault)
 			}
 			if params := s.appCallbackParams(test.run(s, b, returnTo)); params.Get("error") != "login_required" || params.Get("code") != "" {
-				t.Errorf("the application is told %v", params)
+				t.Errorf("the application received %v", params)
 			}
 		})
 	}
@@ -197,7 +197,7 @@ func TestApps_forcesSignInWhenAuthTimeIsMissing(t *testing.T) {
 		secondReturnTo := s.wantSignInRedirect(s.signInAndResume(b, s.startSignInReturningTo(b, returnTo), returnTo))
 		idpURL := s.startSignInReturningTo(b, secondReturnTo)
 		if idpURL.Query().Get("prompt") != "login" {
-			t.Fatalf("the provider is asked with %v", idpURL.Query())
+			t.Fatalf("the identity provider received %v", idpURL.Query())
 		}
 		s.checkRecentAuthTime(s.appCallbackParams(s.signInAndResume(b, idpURL, secondReturnTo)).Get("code"))
 		s.obtainCode(b, "max_age", "600")
@@ -206,7 +206,7 @@ func TestApps_forcesSignInWhenAuthTimeIsMissing(t *testing.T) {
 		returnTo = s.startPendingRequest(b, "max_age", "600")
 		secondReturnTo = s.wantSignInRedirect(s.signInAndResume(b, s.startSignInReturningTo(b, returnTo), returnTo))
 		if params := s.appCallbackParams(s.signInAndResume(b, s.startSignInReturningTo(b, "/"), secondReturnTo)); params.Get("error") != "login_required" {
-			t.Errorf("the application is told %v", params)
+			t.Errorf("the application received %v", params)
 		}
 	})
 }
@@ -220,10 +220,10 @@ func TestApps_reportsThatGoogleCannotReauthenticate(t *testing.T) {
 		pairs      []string
 		prompts    []string // prompt that the identity provider receives in each round trip
 	}{
-		"prompt=login":           {"", []string{"prompt", "login"}, []string{"select_account"}},
-		"max_age":                {"", []string{"max_age", "600"}, []string{"", "select_account"}},
-		"max_age=0":              {"consent", []string{"max_age", "0"}, []string{"select_account"}},
-		"of the connection, too": {"login", []string{"max_age", "600"}, []string{"select_account", "select_account"}},
+		"prompt=login":                 {"", []string{"prompt", "login"}, []string{"select_account"}},
+		"max_age":                      {"", []string{"max_age", "600"}, []string{"", "select_account"}},
+		"max_age=0":                    {"consent", []string{"max_age", "0"}, []string{"select_account"}},
+		"connection with prompt=login": {"login", []string{"max_age", "600"}, []string{"select_account", "select_account"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newKnownIdPEnv(t, "https://accounts.google.com", "acme.example")
@@ -245,12 +245,12 @@ func TestApps_reportsThatGoogleCannotReauthenticate(t *testing.T) {
 				}
 				idpURL := s.startSignInReturningTo(b, returnTo)
 				if got := idpURL.Query().Get("prompt"); got != prompt {
-					t.Errorf("the provider is asked with prompt %q, want %q", got, prompt)
+					t.Errorf("the identity provider received prompt %q, want %q", got, prompt)
 				}
 				last = s.signInAndResume(b, idpURL, returnTo)
 			}
 			if params := s.appCallbackParams(last); params.Get("error") != "login_required" || params.Get("code") != "" {
-				t.Errorf("the application is told %v", params)
+				t.Errorf("the application received %v", params)
 			}
 			s.obtainCode(b) // the sign-in itself succeeded
 		})
@@ -283,13 +283,13 @@ func checkRefusedReauthentication(t *testing.T, s *appEnv, b *oidctest.Browser) 
 	}
 	idpURL, _ := s.startSignIn(b, form)
 	if query := mustURL(t, idpURL).Query(); query.Get("prompt") != "login" {
-		t.Errorf("the second try asks with %v", query)
+		t.Errorf("on the retry, the identity provider received %v", query)
 	}
 	if params := s.appCallbackParams(s.get(b, s.get(b, abandonURL).header.Get("Location"))); params.Get("error") != "access_denied" || params.Get("code") != "" {
-		t.Errorf("the application is told %v", params)
+		t.Errorf("the application received %v", params)
 	}
 	if a := s.get(b, abandonURL); !strings.Contains(a.body, `href="https://shop.example/"`) {
-		t.Errorf("twice: %d to %s", a.status, a.header.Get("Location"))
+		t.Errorf("abandoning the request again: %d to %s", a.status, a.header.Get("Location"))
 	}
 	s.obtainCode(b)
 }

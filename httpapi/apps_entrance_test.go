@@ -33,7 +33,7 @@ func (s *appEnv) followLocalRedirects(b *oidctest.Browser, a reply) reply {
 		}
 		a = s.get(b, a.header.Get("Location"))
 	}
-	s.testEnv.t.Fatal("the browser goes in circles")
+	s.testEnv.t.Fatal("too many redirects")
 	return a
 }
 
@@ -64,7 +64,7 @@ func (x *tenant) wantIdPRedirect(a reply) url.Values {
 	x.env.t.Helper()
 	location := a.header.Get("Location")
 	if !strings.HasPrefix(location, x.provider.Issuer()+"/") {
-		x.env.t.Fatalf("not to the provider of %s: %d to %q\n%s", x.slug, a.status, location, a.body)
+		x.env.t.Fatalf("want a redirect to the identity provider of %s, got %d to %q\n%s", x.slug, a.status, location, a.body)
 	}
 	return mustURL(x.env.t, location).Query()
 }
@@ -81,7 +81,7 @@ func (s *appEnv) wantCodeFor(a reply, email string) {
 	s.testEnv.t.Helper()
 	access, _ := s.redeemCode(s.appCallbackParams(a).Get("code"))
 	if info := s.doFromBackend(http.MethodGet, apps.PathUserinfo, nil, "Authorization", "Bearer "+access); !strings.Contains(info.body, `"email":"`+email+`"`) {
-		s.testEnv.t.Errorf("the application gets %s, not %s", info.body, email)
+		s.testEnv.t.Errorf("userinfo = %s, want user %s", info.body, email)
 	}
 }
 
@@ -90,7 +90,7 @@ func (s *appEnv) wantPageContaining(page reply, texts ...string) {
 	s.testEnv.t.Helper()
 	for _, text := range texts {
 		if page.status != http.StatusOK || !strings.Contains(page.body, text) {
-			s.testEnv.t.Fatalf("no %q: %d to %q\n%s", text, page.status, page.header.Get("Location"), page.body)
+			s.testEnv.t.Fatalf("page does not contain %q: %d to %q\n%s", text, page.status, page.header.Get("Location"), page.body)
 		}
 	}
 }
@@ -128,7 +128,7 @@ func TestDirectSignIn_skipsSignInPage(t *testing.T) {
 		b := s.browser()
 		a := s.requestAuthorization(b, "organization", test.organization, "login_hint", test.hint)
 		if query := s.wantIdPRedirect(a); query.Get("login_hint") != test.passed || query.Has("prompt") {
-			t.Errorf("%+v: the provider is asked with %v", test, query)
+			t.Errorf("%+v: the identity provider received %v", test, query)
 		}
 		s.activeNode.Store(1 - s.activeNode.Load())
 		s.wantCodeFor(s.signInAndFollow(b, a, appUserEmail), appUserEmail)
@@ -194,7 +194,7 @@ func TestDirectSignIn_fallsBackToSignInPage(t *testing.T) {
 		page = s.signInAndFollow(b, s.submitSignInForm(b, returnToInPage(page)), appUserEmail)
 		s.wantCodeFor(s.clickLink(b, page, "Continue as "+appUserEmail), appUserEmail)
 		if params := s.appCallbackParams(s.requestAuthorization(b, append(pairs, "prompt", "none")...)); params.Get("error") != "login_required" {
-			t.Errorf("%.50q, silently: %v", pairs, params)
+			t.Errorf("%.50q with prompt=none: %v", pairs, params)
 		}
 	}
 }
@@ -207,7 +207,7 @@ func TestDirectSignIn_keepsRequestIfConnectionIsDisabled(t *testing.T) {
 	a := s.get(b, s.authorizePath("login_hint", appUserEmail))
 	s.putConnection(false)
 	if params := s.appCallbackParams(s.clickLink(b, s.followLocalRedirects(b, a), "Back to the application")); params.Get("error") != "access_denied" {
-		t.Errorf("the application is told %v", params)
+		t.Errorf("the application received %v", params)
 	}
 }
 
@@ -229,22 +229,22 @@ func TestAccountChoice_appearsIfHintNamesAnotherUser(t *testing.T) {
 		s.wantCodeFor(s.requestAuthorization(b, "login_hint", ownHint), appUserEmail)
 	}
 	if params := s.appCallbackParams(s.requestAuthorization(b, "login_hint", colleagueEmail, "prompt", "none")); params.Get("error") != "login_required" || params.Has("code") {
-		t.Errorf("silently: %v", params)
+		t.Errorf("with prompt=none: %v", params)
 	}
 	page := s.requestAuthorization(b, "login_hint", colleagueEmail)
 	s.wantPageContaining(page, "<strong>The &lt;shop&gt;</strong> asks for <strong>"+colleagueEmail, "<strong>"+appUserEmail)
 	s.wantCodeFor(s.clickLink(b, page, "Continue as "+appUserEmail), appUserEmail)
 	if params := s.appCallbackParams(s.clickLink(b, page, "Back to the application")); params.Get("error") != "access_denied" {
-		t.Errorf("back: %v", params)
+		t.Errorf("returning to the application: %v", params)
 	}
 
 	a := s.clickLink(b, page, "Sign in as "+colleagueEmail)
 	if query := s.wantIdPRedirect(a); query.Get("login_hint") != colleagueEmail || query.Get("prompt") != "login" { // without prompt=login, the IdP would return Rosa
-		t.Errorf("the provider is asked with %v", query)
+		t.Errorf("the identity provider received %v", query)
 	}
 	s.wantCodeFor(s.signInAndFollow(b, a, colleagueEmail), colleagueEmail)
 	if params := s.appCallbackParams(s.clickLink(b, page, "Continue as "+appUserEmail)); params.Get("error") != "login_required" {
-		t.Errorf("Rosa's answer in Alan's session: %v", params)
+		t.Errorf("continuing as Rosa in Alan's session: %v", params)
 	}
 }
 
@@ -266,7 +266,7 @@ func TestAccountChoice_excludesOtherOrganizations(t *testing.T) {
 	globex := s.addGlobexTenant()
 	b := s.newSignedInBrowser(appUserEmail)
 	if params := s.appCallbackParams(s.requestAuthorization(b, "organization", "globex", "prompt", "none")); params.Get("error") != "login_required" || params.Has("code") {
-		t.Errorf("silently: %v", params)
+		t.Errorf("with prompt=none: %v", params)
 	}
 	pages := []reply{s.requestAuthorization(b, "organization", "globex"), s.requestAuthorization(b, "organization", "globex", "login_hint", appUserEmail)}
 	for _, pairs := range [][]string{{"organization", "globex"}, {"organization", "globex", "prompt", "select_account"}} {
@@ -276,12 +276,12 @@ func TestAccountChoice_excludesOtherOrganizations(t *testing.T) {
 	for _, page := range pages {
 		s.wantPageContaining(page, "asks for an account of <strong>Org globex")
 		if strings.Contains(page.body, "Continue as") {
-			t.Errorf("Rosa may go on:\n%s", page.body)
+			t.Errorf("the page offers to continue as Rosa:\n%s", page.body)
 		}
 	}
 	a := s.clickLink(b, pages[0], "Sign in to Org globex")
 	if query := globex.wantIdPRedirect(a); query.Has("prompt") {
-		t.Errorf("the provider is asked with %v", query)
+		t.Errorf("the identity provider received %v", query)
 	}
 	s.wantCodeFor(s.signInAndFollow(b, a, globexUserEmail), globexUserEmail)
 }
@@ -306,7 +306,7 @@ func TestDirectSignIn_reauthenticatesAtSameIdP(t *testing.T) {
 		s.ledger.Advance(10 * time.Minute)
 		a := s.requestAuthorization(b, test.pairs...)
 		if query := sub.wantIdPRedirect(a); query.Get("prompt") != test.prompt || query.Get("max_age") != test.maxAge || query.Get("login_hint") != "bob@sub.example" {
-			t.Errorf("%v: the provider is asked with %v", test.pairs, query)
+			t.Errorf("%v: the identity provider received %v", test.pairs, query)
 		}
 		s.checkRecentAuthTime(s.appCallbackParams(s.signInAndFollow(b, a, "bob@sub.example")).Get("code"))
 	}

@@ -46,15 +46,15 @@ func TestForwardAuth_identifiesUserForEveryMethod(t *testing.T) {
 		}
 		s.checkIdentity(a, string(s.appUserID), "member")
 		if email, err := url.PathUnescape(a.header.Get(apps.HeaderEmail)); email != appUserEmail || err != nil {
-			t.Errorf("e-mail %q, %v", email, err)
+			t.Errorf("email %q, %v", email, err)
 		}
 		anonymous := s.do(s.browser(), method, apps.PathVerify, nil)
 		if anonymous.status != http.StatusUnauthorized || anonymous.header.Get(apps.HeaderStart) != s.server.URL+apps.PathStart {
-			t.Errorf("%s: %d, start at %q", method, anonymous.status, anonymous.header.Get(apps.HeaderStart))
+			t.Errorf("%s: status %d, start URL %q", method, anonymous.status, anonymous.header.Get(apps.HeaderStart))
 		}
 		s.checkIdentity(anonymous, "", "")
 		if method != http.MethodHead && !strings.Contains(anonymous.body, s.server.URL+apps.PathStart) {
-			t.Errorf("%s: the page leads nowhere: %s", method, anonymous.body)
+			t.Errorf("%s: the page has no sign-in link: %s", method, anonymous.body)
 		}
 	}
 	s.ledger.SetUnavailable(true)
@@ -81,7 +81,7 @@ func TestForwardAuth_rejectsBreakGlassSession(t *testing.T) {
 	}
 	s.checkIdentity(a, "", "")
 	if params := s.appCallbackParams(s.get(b, s.authorizePath())); params.Get("error") != string(authserver.CodeAccessDenied) || params.Has("code") {
-		t.Errorf("the application is told %v", params)
+		t.Errorf("the application received %v", params)
 	}
 }
 
@@ -133,7 +133,7 @@ func TestAttack50_forwardAuthIgnoresSpoofedInput(t *testing.T) {
 			for _, method := range proxyMethods {
 				a := s.do(s.browser(), method, paths[0], nil, header...)
 				if a.status != http.StatusUnauthorized || a.header.Get(apps.HeaderStart) != s.server.URL+apps.PathStart {
-					t.Errorf("%s: %d, start at %s", method, a.status, a.header.Get(apps.HeaderStart))
+					t.Errorf("%s: status %d, start URL %s", method, a.status, a.header.Get(apps.HeaderStart))
 				}
 				s.checkIdentity(a, "", "")
 			}
@@ -170,7 +170,7 @@ func (s *appEnv) checkSpoofedCookies() {
 	for _, header := range []string{"Authorization", "X-Auth-Session", "X-Session"} {
 		a := s.do(s.browser(), http.MethodGet, apps.PathVerify, nil, header, "Bearer "+session.Value)
 		if a.status != http.StatusUnauthorized {
-			s.testEnv.t.Errorf("the session's token in %s: %d", header, a.status)
+			s.testEnv.t.Errorf("session token in header %s: status %d", header, a.status)
 		}
 	}
 }
@@ -212,11 +212,11 @@ func (s *appEnv) checkHeadersBehindProxy() {
 	resp.Body.Close()
 	for _, values := range maps.All(received) {
 		if slices.Contains(values, "spoofed") {
-			s.testEnv.t.Errorf("a client's header passed: %v", received)
+			s.testEnv.t.Errorf("a spoofed header reached the application: %v", received)
 		}
 	}
 	if received.Get(apps.HeaderUser) != string(s.appUserID) {
-		s.testEnv.t.Errorf("the application hears of %q", received.Get(apps.HeaderUser))
+		s.testEnv.t.Errorf("the application received user %q", received.Get(apps.HeaderUser))
 	}
 }
 
@@ -259,12 +259,12 @@ func TestForwardAuth_redirectsOnlyToTrustedURLs(t *testing.T) {
 			t.Fatalf("%s: %d to %q", rd, a.status, location)
 		}
 		if got := s.finalRedirectTarget(b, s.signInUntilCallback(b, appUserEmail, location.Query().Get("return_to"))); got != want {
-			t.Errorf("%s: after the sign-in to %q, want %q", rd, got, want)
+			t.Errorf("%s: redirected to %q after sign-in, want %q", rd, got, want)
 		}
 	}
 	a := s.get(s.browser(), apps.PathVerify+"/app/x?a=1&b=2")
 	if start := a.header.Get(apps.HeaderStart); start != s.server.URL+apps.PathStart+"?rd="+url.QueryEscape("/app/x?a=1&b=2") {
-		t.Errorf("a proxy that puts its path behind ours is sent to %q", start)
+		t.Errorf("with the original path appended to the verify path, start URL = %q", start)
 	}
 	s.ledger.SetUnavailable(true)
 	if a := s.get(signedIn, apps.PathStart+"?rd=/app/"); a.status != http.StatusServiceUnavailable {
@@ -283,5 +283,5 @@ func (s *appEnv) finalRedirectTarget(b *oidctest.Browser, address string) string
 		}
 		address = location
 	}
-	return "in circles"
+	return "too many redirects"
 }

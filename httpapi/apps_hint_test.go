@@ -41,11 +41,11 @@ func TestApps_logoutWithoutCookieEndsHintedSession(t *testing.T) {
 		"another site": {"Sec-Fetch-Site", "cross-site"}, "a sibling": {"Sec-Fetch-Site", "same-site"}, "an old browser": {"Sec-Fetch-Site", "", "Origin", "https://shop.example"},
 	} {
 		if a := s.do(cookieless, http.MethodPost, apps.PathLogout, form, header...); a.status != http.StatusForbidden {
-			t.Errorf("a post of %s: %d", name, a.status)
+			t.Errorf("POST from %s: status %d", name, a.status)
 		}
 	}
 	if a := s.do(cookieless, http.MethodPost, apps.PathLogout, withFormValues(form, "session", "made-up")); a.status != http.StatusBadRequest {
-		t.Errorf("a damaged form: %d", a.status)
+		t.Errorf("tampered form: status %d", a.status)
 	}
 	s.get(cookieless, apps.PathLogout+"?"+form.Encode())
 	s.wantSignedIn(phone, true)

@@ -66,17 +66,17 @@ func TestApps_logoutContinuesAtIdP(t *testing.T) {
 	s, b, hint := newAppLogoutEnv(t)
 	a := s.completeIdPLogout(b, s.wantIdPLogoutRedirect(b, s.get(b, appLogoutPath(hint))))
 	if a.status != http.StatusSeeOther || a.header.Get("Location") != shopLogoutURI+"&state=a%26b" {
-		t.Errorf("back: %d to %q", a.status, a.header.Get("Location"))
+		t.Errorf("after the IdP logout: %d to %q", a.status, a.header.Get("Location"))
 	}
 	for _, name := range []string{"domicile_goodbye", "domicile_logout", "domicile_hint", "domicile_session"} {
 		if left := s.cookies(b, name); len(left) != 0 {
-			t.Errorf("cookies are left: %v", left)
+			t.Errorf("cookies were not deleted: %v", left)
 		}
 	}
 	// The session at the identity provider has ended too, so it asks for the password.
 	idpURL, _ := s.startSignIn(b, url.Values{"email": {appUserEmail}})
 	if page, _, err := b.SignIn(t.Context(), idpURL, appUserEmail, "wrong"); err != nil || page.StatusCode != http.StatusUnauthorized {
-		t.Errorf("the provider answers %v, %v", page, err)
+		t.Errorf("the identity provider returned %v, %v", page, err)
 	}
 }
 
@@ -87,12 +87,12 @@ func TestApps_confirmedLogoutContinuesAtIdP(t *testing.T) {
 	form := url.Values{"confirm": {"yes"}, "client_id": {"shop"}, "post_logout_redirect_uri": {shopLogoutURI}}
 	a := s.completeIdPLogout(b, s.wantIdPLogoutRedirect(b, s.do(b, http.MethodPost, apps.PathLogout, form)))
 	if a.status != http.StatusSeeOther || a.header.Get("Location") != shopLogoutURI {
-		t.Errorf("back: %d to %q", a.status, a.header.Get("Location"))
+		t.Errorf("after the IdP logout: %d to %q", a.status, a.header.Get("Location"))
 	}
 	s, b, hint := newAppLogoutEnv(t)
 	a = s.completeIdPLogout(b, s.wantIdPLogoutRedirect(b, s.get(b, appLogoutPath(hint, "post_logout_redirect_uri", ""))))
 	if a.status != http.StatusOK || !strings.Contains(a.body, "You are signed out") {
-		t.Errorf("back: %d to %q\n%s", a.status, a.header.Get("Location"), a.body)
+		t.Errorf("after the IdP logout: %d to %q\n%s", a.status, a.header.Get("Location"), a.body)
 	}
 }
 
@@ -116,14 +116,14 @@ func TestApps_logoutValidatesReturnFromIdP(t *testing.T) {
 			t.Errorf("%d to %q", a.status, a.header.Get("Location"))
 		}
 	})
-	t.Run("planted", func(t *testing.T) {
+	t.Run("forged cookie", func(t *testing.T) {
 		s, b, _ := newAppLogoutEnv(t)
 		b.SetCookies(s.serverURL(), []*http.Cookie{{Name: "__Host-domicile_goodbye", Value: shopLogoutURI, Path: "/", Secure: true}})
 		if a := s.get(b, directory.PathSignedOut); a.status != http.StatusOK || a.header.Get("Location") != "" {
 			t.Errorf("%d to %q", a.status, a.header.Get("Location"))
 		}
 	})
-	t.Run("left from before", func(t *testing.T) {
+	t.Run("stale cookie", func(t *testing.T) {
 		s, b, hint := newAppLogoutEnv(t)
 		s.wantIdPLogoutRedirect(b, s.get(b, appLogoutPath(hint))) // the browser never returns from this logout
 		idpURL, _ := s.startSignIn(b, url.Values{"email": {appUserEmail}})
@@ -132,7 +132,7 @@ func TestApps_logoutValidatesReturnFromIdP(t *testing.T) {
 		}
 		a := s.completeIdPLogout(b, s.wantIdPLogoutRedirect(b, s.do(b, http.MethodPost, "/logout", nil)))
 		if a.status != http.StatusOK || a.header.Get("Location") != "" {
-			t.Errorf("the person's own logout: %d to %q", a.status, a.header.Get("Location"))
+			t.Errorf("logout started by the user: %d to %q", a.status, a.header.Get("Location"))
 		}
 	})
 }

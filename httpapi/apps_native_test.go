@@ -57,11 +57,11 @@ func TestApps_nativeClientSignsInAndRefreshes(t *testing.T) {
 		s.activeNode.Store(0)
 		lost, err := refresh()
 		if err != nil || lost.RefreshToken == token.RefreshToken {
-			t.Fatalf("no other refresh token: %v", err)
+			t.Fatalf("the refresh token was not rotated: %v", err)
 		}
 		s.activeNode.Store(1)
 		if token, err = refresh(); err != nil || token.RefreshToken != lost.RefreshToken || token.AccessToken != lost.AccessToken {
-			t.Fatalf("the repeat gets another answer: %v", err)
+			t.Fatalf("the retried refresh returned different tokens: %v", err)
 		}
 		id, err := verifier.Verify(ctx, token.Extra("id_token").(string))
 		if err != nil || id.Subject != string(s.appUserID) || id.VerifyAccessToken(token.AccessToken) != nil {

@@ -38,7 +38,7 @@ const (
 func (a *server) authorizeApp(c *gin.Context) error {
 	values, err := url.ParseQuery(c.Request.URL.RawQuery)
 	if err != nil {
-		return a.handleAppError(c, &authserver.Error{Code: authserver.CodeInvalidRequest, Detail: "the address cannot be read"})
+		return a.handleAppError(c, &authserver.Error{Code: authserver.CodeInvalidRequest, Detail: "the query string is malformed"})
 	}
 	if pending := values.Get(fieldResume); pending != "" {
 		return a.resumeAuthorization(c, pending, values.Has(fieldAbandon))
@@ -96,7 +96,7 @@ func (a *server) pendingRequest(c *gin.Context, text string) string {
 func (a *server) redirectPostToGet(path string) handler {
 	return func(c *gin.Context) error {
 		if err := c.Request.ParseForm(); err != nil || len(c.Request.PostForm.Encode()) > maxRedirectQuery {
-			return a.handleAppError(c, &authserver.Error{Code: authserver.CodeInvalidRequest, Detail: "the form cannot be read, or is too large"})
+			return a.handleAppError(c, &authserver.Error{Code: authserver.CodeInvalidRequest, Detail: "the form data is malformed or too large"})
 		}
 		return redirect(c, path+"?"+c.Request.PostForm.Encode())
 	}
@@ -139,7 +139,7 @@ func (a *server) handleAppError(c *gin.Context, err error) error {
 func (a *server) getAppLogout(c *gin.Context) error {
 	values, err := url.ParseQuery(c.Request.URL.RawQuery)
 	if err != nil {
-		return a.handleAppError(c, &authserver.Error{Code: authserver.CodeInvalidRequest, Detail: "the address cannot be read"})
+		return a.handleAppError(c, &authserver.Error{Code: authserver.CodeInvalidRequest, Detail: "the query string is malformed"})
 	}
 	logout, err := a.Apps.Logout(c.Request.Context(), a.sessionToken(c.Request), values)
 	if err != nil {
@@ -187,7 +187,7 @@ func (a *server) postAppLogout(c *gin.Context) error {
 	// The usual page would claim that this browser is signed out, but it may still have another user's session.
 	return a.render(c, http.StatusOK, ui.Message{
 		Frame: a.frame("Signed out"), Tone: ui.ToneCalm, Heading: "The application’s session has ended",
-		Text: "Anybody who is signed in to this browser stays signed in.", Action: "Your applications", Link: "/",
+		Text: "Anyone who is signed in on this browser remains signed in.", Action: "Your applications", Link: "/",
 	})
 }
 

@@ -55,7 +55,7 @@ func TestApps_worksWithStandardClientLibraries(t *testing.T) {
 			s.activeNode.Store(0)
 			back = s.get(b, back.header.Get("Location"))
 			if location := back.header.Get("Location"); location != loginURL.Query().Get("return_to") {
-				t.Fatalf("after the sign-in to %q", location)
+				t.Fatalf("redirected to %q after sign-in", location)
 			}
 			params := s.appCallbackParams(s.get(b, back.header.Get("Location")))
 			s.activeNode.Store(1)
@@ -64,7 +64,7 @@ func TestApps_worksWithStandardClientLibraries(t *testing.T) {
 				t.Fatal(err)
 			}
 			if left := time.Until(token.Expiry); left > 2*time.Minute || left < 100*time.Second || token.RefreshToken != "" {
-				t.Errorf("a token for %s, refresh token %q", left, token.RefreshToken)
+				t.Errorf("access token lifetime %s, refresh token %q", left, token.RefreshToken)
 			}
 			raw, _ := token.Extra("id_token").(string)
 			id, err := provider.Verifier(&oidc.Config{ClientID: string(s.app)}).Verify(ctx, raw)
@@ -79,7 +79,7 @@ func TestApps_worksWithStandardClientLibraries(t *testing.T) {
 				t.Errorf("%+v, %v", info, err)
 			}
 			if _, err := config.Exchange(ctx, params.Get("code"), oauth2.VerifierOption(verifier)); err == nil {
-				t.Error("the code buys twice")
+				t.Error("the code was redeemed twice")
 			}
 		})
 	}
@@ -113,7 +113,7 @@ func TestApps_advertisedEndpointsExist(t *testing.T) {
 	}
 	// The authorization server for identity providers is a separate issuer.
 	if other := s.doFromBackend(http.MethodGet, "/.well-known/oauth-authorization-server", nil); strings.Contains(other.body, "/oidc") {
-		t.Errorf("the issuers meet: %s", other.body)
+		t.Errorf("the OAuth server metadata refers to the OIDC issuer: %s", other.body)
 	}
 }
 
@@ -149,17 +149,17 @@ func TestApps_tokenEndpointReturnsOAuthErrors(t *testing.T) {
 		status int
 		code   authserver.Code
 	}{
-		"replay":          {tokenRequestForm(s.redeemedCode(b)), http.StatusBadRequest, authserver.CodeInvalidGrant},
-		"no verifier":     {tokenRequestForm(s.obtainCode(b), "code_verifier", ""), http.StatusBadRequest, authserver.CodeInvalidGrant},
-		"wrong verifier":  {tokenRequestForm(s.obtainCode(b), "code_verifier", shopChallenge), http.StatusBadRequest, authserver.CodeInvalidGrant},
-		"other client":    {tokenRequestForm(s.obtainCode(b), "client_id", "other"), http.StatusBadRequest, authserver.CodeInvalidGrant},
-		"other redirect":  {tokenRequestForm(s.obtainCode(b), "redirect_uri", "https://evil.example/"), http.StatusBadRequest, authserver.CodeInvalidGrant},
-		"wrong secret":    {tokenRequestForm(s.obtainCode(b), "client_secret", "x"), http.StatusUnauthorized, authserver.CodeInvalidClient},
-		"unknown client":  {tokenRequestForm(s.obtainCode(b), "client_id", "x"), http.StatusUnauthorized, authserver.CodeInvalidClient},
-		"unknown grant":   {tokenRequestForm(s.obtainCode(b), "grant_type", "password"), http.StatusBadRequest, authserver.CodeUnsupportedGrant},
-		"empty form":      {url.Values{}, http.StatusUnauthorized, authserver.CodeInvalidClient},
-		"huge":            {tokenRequestForm(strings.Repeat("x", 70_000)), http.StatusRequestEntityTooLarge, authserver.CodeInvalidRequest},
-		"a long time ago": {tokenRequestForm("x"), http.StatusBadRequest, authserver.CodeInvalidGrant},
+		"replay":         {tokenRequestForm(s.redeemedCode(b)), http.StatusBadRequest, authserver.CodeInvalidGrant},
+		"no verifier":    {tokenRequestForm(s.obtainCode(b), "code_verifier", ""), http.StatusBadRequest, authserver.CodeInvalidGrant},
+		"wrong verifier": {tokenRequestForm(s.obtainCode(b), "code_verifier", shopChallenge), http.StatusBadRequest, authserver.CodeInvalidGrant},
+		"other client":   {tokenRequestForm(s.obtainCode(b), "client_id", "other"), http.StatusBadRequest, authserver.CodeInvalidGrant},
+		"other redirect": {tokenRequestForm(s.obtainCode(b), "redirect_uri", "https://evil.example/"), http.StatusBadRequest, authserver.CodeInvalidGrant},
+		"wrong secret":   {tokenRequestForm(s.obtainCode(b), "client_secret", "x"), http.StatusUnauthorized, authserver.CodeInvalidClient},
+		"unknown client": {tokenRequestForm(s.obtainCode(b), "client_id", "x"), http.StatusUnauthorized, authserver.CodeInvalidClient},
+		"unknown grant":  {tokenRequestForm(s.obtainCode(b), "grant_type", "password"), http.StatusBadRequest, authserver.CodeUnsupportedGrant},
+		"empty form":     {url.Values{}, http.StatusUnauthorized, authserver.CodeInvalidClient},
+		"huge":           {tokenRequestForm(strings.Repeat("x", 70_000)), http.StatusRequestEntityTooLarge, authserver.CodeInvalidRequest},
+		"unknown code":   {tokenRequestForm("x"), http.StatusBadRequest, authserver.CodeInvalidGrant},
 	} {
 		t.Run(name, func(t *testing.T) {
 			a := s.doFromBackend(http.MethodPost, apps.PathToken, test.form)
@@ -243,13 +243,13 @@ func TestApps_showsErrorPageUntilRedirectURIIsValidated(t *testing.T) {
 	s := newAppEnv(t, false)
 	b := s.newSignedInBrowser(appUserEmail)
 	for name, path := range map[string]string{
-		"no application":    s.authorizePath("client_id", "nobody"),
-		"no redirect":       s.authorizePath("redirect_uri", ""),
-		"foreign redirect":  s.authorizePath("redirect_uri", "https://evil.example/<script>"),
-		"given twice":       s.authorizePath() + "&state=2",
-		"not readable":      s.authorizePath() + "&%zz=1",
-		"waits for nothing": apps.PathAuthorize + "?resume=abcdefghijkl",
-		"odd resume":        apps.PathAuthorize + "?resume=" + url.QueryEscape(`"; Path=/ <script>`),
+		"no application":             s.authorizePath("client_id", "nobody"),
+		"no redirect":                s.authorizePath("redirect_uri", ""),
+		"foreign redirect":           s.authorizePath("redirect_uri", "https://evil.example/<script>"),
+		"duplicate parameter":        s.authorizePath() + "&state=2",
+		"malformed query":            s.authorizePath() + "&%zz=1",
+		"no pending request":         apps.PathAuthorize + "?resume=abcdefghijkl",
+		"malformed resume parameter": apps.PathAuthorize + "?resume=" + url.QueryEscape(`"; Path=/ <script>`),
 	} {
 		t.Run(name, func(t *testing.T) {
 			a := s.get(b, path)
@@ -315,20 +315,20 @@ func TestApps_logoutRequiresHintOrConfirmation(t *testing.T) {
 	form := url.Values{"confirm": {"yes"}, "client_id": {"shop"}, "post_logout_redirect_uri": {shopLogoutURI}}
 	a := s.do(b, http.MethodPost, apps.PathLogout, form, "Sec-Fetch-Site", "cross-site")
 	if a.status != http.StatusForbidden || !isSignedIn(b) {
-		t.Errorf("another site confirms: %d", a.status)
+		t.Errorf("cross-site confirmation: status %d", a.status)
 	}
 	a = s.do(b, http.MethodPost, apps.PathLogout, url.Values{"client_id": {"shop"}}, "Sec-Fetch-Site", "cross-site")
 	if a.status != http.StatusSeeOther || !strings.HasPrefix(a.header.Get("Location"), apps.PathLogout+"?") || !isSignedIn(b) {
-		t.Errorf("a form of the application: %d to %s", a.status, a.header.Get("Location"))
+		t.Errorf("logout form posted by the application: %d to %s", a.status, a.header.Get("Location"))
 	}
 	form.Set("post_logout_redirect_uri", "https://evil.example/")
 	if a = s.do(b, http.MethodPost, apps.PathLogout, form); a.status != http.StatusBadRequest || !isSignedIn(b) {
-		t.Errorf("to another site: %d", a.status)
+		t.Errorf("unregistered redirect URI: status %d", a.status)
 	}
 	form.Set("post_logout_redirect_uri", shopLogoutURI)
 	s.wantIdPLogoutRedirect(b, s.do(b, http.MethodPost, apps.PathLogout, form))
 	if a = s.get(b, apps.PathLogout); a.status != http.StatusSeeOther || a.header.Get("Location") != "/logout" {
-		t.Errorf("nobody is signed in: %d to %s", a.status, a.header.Get("Location"))
+		t.Errorf("logout without a session: %d to %s", a.status, a.header.Get("Location"))
 	}
 }
 
@@ -350,12 +350,12 @@ func TestApps_publishesNewKeyBeforeUsingIt(t *testing.T) {
 	s.ledger.Advance(30 * 24 * time.Hour)
 	s.addSigningKey()
 	if check(provider.Verifier(config)) != old {
-		t.Error("the new key signs at once")
+		t.Error("the new key was used for signing immediately")
 	}
 	fetched := provider.Verifier(config) // its key set contains both keys
 	s.ledger.Advance(time.Hour + time.Minute)
 	if check(fetched) == old {
-		t.Error("the old key signs still")
+		t.Error("the old key is still used for signing")
 	}
 }
 

@@ -124,7 +124,7 @@ func (s *appEnv) appCallbackParams(a reply) url.Values {
 		s.testEnv.t.Fatalf("%d to %q\n%s", a.status, a.header.Get("Location"), a.body)
 	}
 	if values.Get("iss") != s.server.URL+"/oidc" || values.Get("state") != "the state" {
-		s.testEnv.t.Errorf("the application is told %v", values)
+		s.testEnv.t.Errorf("the application received %v", values)
 	}
 	return values
 }

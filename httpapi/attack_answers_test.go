@@ -45,7 +45,7 @@ func abusiveResponses() []abusiveResponse {
 			writeRepeated(w, `{"keys":[],"pad":"`, 1)
 			writeRepeated(w, chunk, 1000)
 		}},
-		{"endless, announced", false, func(w http.ResponseWriter, _ *http.Request) {
+		{"endless, with Content-Length", false, func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Content-Length", "1099511627776")
 			writeRepeated(w, chunk, 1000)
 		}},
@@ -53,7 +53,7 @@ func abusiveResponses() []abusiveResponse {
 			w.Header().Set("X-Pad", strings.Repeat(chunk, 16))
 			writeRepeated(w, "{}", 1)
 		}},
-		{"squeezed", false, func(w http.ResponseWriter, _ *http.Request) {
+		{"gzip bomb", false, func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Content-Encoding", "gzip")
 			compressed := gzip.NewWriter(w)
 			writeRepeated(compressed, chunk, 500)
@@ -64,12 +64,12 @@ func abusiveResponses() []abusiveResponse {
 			w.Header().Set("Content-Type", "application/json")
 			writeRepeated(w, `{"keys":`+strings.Repeat("[", 30_000)+strings.Repeat("]", 30_000)+`}`, 1)
 		}},
-		{"silent", true, func(_ http.ResponseWriter, r *http.Request) { blockUntilDisconnect(r) }},
-		{"silent after its headers", true, func(w http.ResponseWriter, r *http.Request) {
+		{"no response", true, func(_ http.ResponseWriter, r *http.Request) { blockUntilDisconnect(r) }},
+		{"stalls after the headers", true, func(w http.ResponseWriter, r *http.Request) {
 			_ = http.NewResponseController(w).Flush()
 			blockUntilDisconnect(r)
 		}},
-		{"drop by drop", true, func(w http.ResponseWriter, r *http.Request) {
+		{"one byte at a time", true, func(w http.ResponseWriter, r *http.Request) {
 			writeRepeated(w, `{"pad":"`, 1)
 			for r.Context().Err() == nil {
 				writeRepeated(w, "x", 1)
@@ -144,7 +144,7 @@ func TestAttack41_endlessResponsesAreCutOff(t *testing.T) {
 			}
 			transport.path.Store(nil)
 			if t.Failed() {
-				t.Fatalf("the answer is %s", abusive.name)
+				t.Fatalf("failed with response: %s", abusive.name)
 			}
 		}
 	})
@@ -184,24 +184,24 @@ func TestAttack41_slowIdPDoesNotAffectOthers(t *testing.T) {
 			}
 			for range excessSignIns {
 				if a := <-finished; a.Code != http.StatusServiceUnavailable || a.Header().Get("Retry-After") == "" {
-					t.Errorf("one more than may wait: %d %s", a.Code, a.Body)
+					t.Errorf("sign-in above the limit: %d %s", a.Code, a.Body)
 				}
 			}
 			if n := strings.Count(w.logs.String(), `"reason":"`+string(oidc.ReasonProviderBusy)+`"`); n != excessSignIns {
-				t.Errorf("%d were told that the provider is busy", n)
+				t.Errorf("%d sign-ins were refused because the identity provider was busy", n)
 			}
 			if done := w.signIn(w.browser(), "bob@globex.example"); done.status != http.StatusSeeOther {
-				t.Errorf("the neighbour's people: %d %v", done.status, w.logs.last("sign-in refused"))
+				t.Errorf("sign-in to the other organization: %d %v", done.status, w.logs.last("sign-in refused"))
 			}
 			if len(finished) != 0 || acme.provider.Count(oidctest.EndpointToken) > maxWaitingSignIns {
-				t.Errorf("%d sign-ins are over, the provider was asked %v", len(finished), acme.provider.Requests())
+				t.Errorf("%d more sign-ins finished; the identity provider received %v", len(finished), acme.provider.Requests())
 			}
 			cancel()
 			wg.Wait()
 			acme.configureIdP("")
 			w.ledger.Advance(5 * time.Second) // wait for the cached failure to expire
 			if done := w.signIn(w.browser(), "alice@acme.example"); done.status != http.StatusSeeOther {
-				t.Errorf("when it answers again: %d %v", done.status, w.logs.last("sign-in refused"))
+				t.Errorf("sign-in after the identity provider recovered: %d %v", done.status, w.logs.last("sign-in refused"))
 			}
 		})
 	}

@@ -33,9 +33,9 @@ func TestAttack15_mixUpAtSharedRedirectURI(t *testing.T) {
 		advertisedIss bool // evil advertised the iss parameter when its connection was created
 		faults        []oidctest.Fault
 	}{
-		"evil announces to name itself": {true, nil},
-		"evil falls silent":             {true, []oidctest.Fault{oidctest.IssNotSupported}},
-		"evil never named itself":       {false, []oidctest.Fault{oidctest.IssNotSupported}},
+		"evil advertises iss":        {true, nil},
+		"evil stops advertising iss": {true, []oidctest.Fault{oidctest.IssNotSupported}},
+		"evil never advertised iss":  {false, []oidctest.Fault{oidctest.IssNotSupported}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newTestEnv(t, false)
@@ -52,11 +52,11 @@ func TestAttack15_mixUpAtSharedRedirectURI(t *testing.T) {
 			callback := w.authenticateAtIdP(victim, rewriteQuery(sent, "client_id", "client-acme"), "alice@acme.example")
 			params := mustURL(t, callback).Query()
 			if params.Get("code") == "" || params.Get("iss") != acme.provider.Issuer() || params.Get("state") != sent.Query().Get("state") {
-				t.Fatalf("the honest provider answers %s", callback)
+				t.Fatalf("the honest identity provider redirected to %s", callback)
 			}
 			w.wantRefusal(victim, w.get(victim, callback), oidc.ReasonResponseIssuer)
 			if acme.countTokenAndUserinfoCalls() != 0 || evil.countTokenAndUserinfoCalls() != 0 {
-				t.Errorf("acme's provider was asked %d times, evil's %d", acme.countTokenAndUserinfoCalls(), evil.countTokenAndUserinfoCalls())
+				t.Errorf("acme's identity provider received %d requests, and evil's %d", acme.countTokenAndUserinfoCalls(), evil.countTokenAndUserinfoCalls())
 			}
 			// The mix-up was the only problem: acme's users can sign in through the same redirect URI.
 			if done := w.signIn(victim, "alice@acme.example"); done.status != http.StatusSeeOther {
@@ -76,7 +76,7 @@ func TestAttack19_duplicateParametersAreRejected(t *testing.T) {
 		t.Helper()
 		w.wantRefusal(b, a, oidc.ReasonRequest)
 		if a.status != http.StatusBadRequest || acme.countTokenAndUserinfoCalls() != 0 {
-			t.Errorf("status %d, the provider was asked %d times", a.status, acme.countTokenAndUserinfoCalls())
+			t.Errorf("status %d, and the identity provider received %d requests", a.status, acme.countTokenAndUserinfoCalls())
 		}
 	}
 	for _, name := range []string{"code", "state", "iss", "error"} {
@@ -116,7 +116,7 @@ func TestAttack19_duplicateParametersAreRejected(t *testing.T) {
 	w.t = t
 	acme.configureIdP("")
 	if done := w.signIn(w.browser(), "alice@acme.example"); done.status != http.StatusSeeOther {
-		t.Errorf("each once: %d", done.status)
+		t.Errorf("sign-in without duplicate parameters: status %d", done.status)
 	}
 }
 
@@ -177,7 +177,7 @@ func TestAttack46_plantedTransaction(t *testing.T) {
 			w.wantRefusal(victim, w.get(victim, target), test.want)
 		})
 	}
-	t.Run("beside the victim's", func(t *testing.T) {
+	t.Run("in addition to the victim's", func(t *testing.T) {
 		w.t = t
 		mallory, victim := w.browser(), w.browser()
 		w.signInUntilCallback(mallory, "mallory@acme.example", "/")

@@ -55,11 +55,11 @@ func (m *maliciousIdP) wantSignInFailure(want oidc.Reason, secrets ...string) {
 	}
 	for _, secret := range secrets {
 		if strings.Contains(page.body, secret) {
-			m.testEnv.t.Errorf("the page names %s:\n%s", secret, page.body)
+			m.testEnv.t.Errorf("the page reveals %s:\n%s", secret, page.body)
 		}
 	}
 	if status, _ := m.session(b); status != http.StatusUnauthorized {
-		m.testEnv.t.Errorf("the session answers %d", status)
+		m.testEnv.t.Errorf("the session endpoint returned %d, want 401", status)
 	}
 }
 
@@ -70,7 +70,7 @@ func (m *maliciousIdP) wantSignInSuccess() {
 	m.resetBehavior()
 	m.withLock(func() { m.omitProfile = true })
 	if page := m.runSignIn(m.browser()); page.status != http.StatusSeeOther {
-		m.testEnv.t.Fatalf("an honest sign-in: %d %v\n%s", page.status, m.logs.last("sign-in refused"), page.body)
+		m.testEnv.t.Fatalf("sign-in without an attack: %d %v\n%s", page.status, m.logs.last("sign-in refused"), page.body)
 	}
 }
 
@@ -121,7 +121,7 @@ func TestAttack40_rebindingDuringSignIn(t *testing.T) {
 			}
 			m.wantSignInFailure(c.reason, internalIP, m.port)
 			if n := m.conns.Load() - rebound; n != 0 {
-				t.Errorf("%s: %d connections came to the inside", internalIP, n)
+				t.Errorf("%s: %d connections reached the internal network", internalIP, n)
 			}
 		}
 	})

@@ -102,7 +102,7 @@ func (s *appEnv) checkFlowWithForgedHeaders(headers map[string]string, clientIP 
 	w.checkNoForgedHost(started, "start")
 	idpURL := started.header.Get("Location")
 	if want := w.server.URL + "/signin-oidc/" + string(s.connection); mustURL(w.t, idpURL).Query().Get("redirect_uri") != want {
-		w.t.Fatalf("the sign-in leads to %q: %d", idpURL, started.status)
+		w.t.Fatalf("the sign-in redirected to %q: %d", idpURL, started.status)
 	}
 	callback := w.authenticateAtIdP(b, idpURL, appUserEmail)
 	done := w.doWithForgedHeaders(b, http.MethodGet, callback, nil, headers)
@@ -133,7 +133,7 @@ func (s *appEnv) checkFlowWithForgedHeaders(headers map[string]string, clientIP 
 	logoutResp := w.doWithForgedHeaders(b, http.MethodPost, "/logout", nil, headers)
 	w.checkNoForgedHost(logoutResp, "sign-out")
 	if to := mustURL(w.t, logoutResp.header.Get("Location")); !strings.HasPrefix(to.Query().Get("post_logout_redirect_uri"), w.server.URL+"/") {
-		w.t.Errorf("the sign-out leads to %d %s", logoutResp.status, to)
+		w.t.Errorf("the sign-out returned %d to %s", logoutResp.status, to)
 	}
 }
 
@@ -146,10 +146,10 @@ func TestAttack49_forgedHeadersDoNotReachEmails(t *testing.T) {
 		p.checkNoForgedHost(sent, name)
 		emails := p.takeEmails()
 		if len(emails) != 1 {
-			t.Fatalf("%s: %d, letters %v", name, sent.status, emails)
+			t.Fatalf("%s: status %d, emails %v", name, sent.status, emails)
 		}
 		if text := emails[0].Subject + emails[0].String(); emails[0].To != invitedEmail || strings.Contains(text, "evil.example") || strings.Contains(text, "198.51.100.66") {
-			t.Errorf("%s: a letter to %s\n%s", name, emails[0].To, text)
+			t.Errorf("%s: unexpected email to %s\n%s", name, emails[0].To, text)
 		}
 		p.ledger.Advance(16 * time.Minute) // stay within the rate limit for emails
 	}

@@ -56,7 +56,7 @@ func TestAttack40_rebindingAtRegistration(t *testing.T) {
 		lookups := o.dns.QueryCount("udp")
 		detail := o.wantProblem(a, http.StatusBadRequest, "issuer")["detail"].(string)
 		if o.dns.QueryCount("udp") == lookups {
-			t.Error("nobody looked")
+			t.Error("no DNS lookup was made")
 		}
 		return detail
 	}
@@ -76,18 +76,18 @@ func TestAttack40_rebindingAtRegistration(t *testing.T) {
 	first := []string{addressNotAllowedError, discoveryErrorPrefix + "host cannot be reached", discoveryErrorPrefix + "no answer in time"} // acceptable errors while the name still resolves to the public address
 	for _, internalIP := range []string{"127.0.0.1", "::1", "0.0.0.0", "169.254.169.254"} {
 		for name, answers := range map[string][][]netip.Addr{
-			"after a public one":  {mustParseAddrs(unallocatedIP), mustParseAddrs(internalIP)},
-			"beside a public one": {mustParseAddrs(unallocatedIP, internalIP), mustParseAddrs(internalIP)},
-			"before a public one": {mustParseAddrs(internalIP, unallocatedIP), mustParseAddrs(internalIP)},
+			"after a public one":         {mustParseAddrs(unallocatedIP), mustParseAddrs(internalIP)},
+			"together with a public one": {mustParseAddrs(unallocatedIP, internalIP), mustParseAddrs(internalIP)},
+			"before a public one":        {mustParseAddrs(internalIP, unallocatedIP), mustParseAddrs(internalIP)},
 		} {
 			t.Run(internalIP+" "+name, func(t *testing.T) {
 				o.dns.SetAddresses(host, answers...)
 				a := e.issuerRequests(issuer)[0]
 				if detail := register(t, a); !slices.Contains(first, detail) {
-					t.Errorf("at first %q", detail)
+					t.Errorf("first attempt: %q", detail)
 				}
 				if detail := register(t, a); detail != addressNotAllowedError {
-					t.Errorf("then %q", detail)
+					t.Errorf("second attempt: %q", detail)
 				}
 			})
 		}

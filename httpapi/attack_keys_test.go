@@ -108,7 +108,7 @@ func TestAttack42_unknownKeyIDsCannotForceKeyFetches(t *testing.T) {
 			}
 		}
 	}
-	signInOnEachNode("at first")
+	signInOnEachNode("before the attack")
 	o, _ := w.ledger.FSM.View().Organization(acme.id)
 	sessionsBefore := state.Sessions.Count(o)
 	honest.Store(false)
@@ -128,10 +128,10 @@ func TestAttack42_unknownKeyIDsCannotForceKeyFetches(t *testing.T) {
 	}
 	group.Wait()
 	if n := strings.Count(w.logs.String(), `"reason":"`+string(oidc.ReasonTokenSignature)+`"`); n != 3*count {
-		t.Errorf("%d of %d tokens were refused for their signature", n, 3*count)
+		t.Errorf("%d of %d tokens were rejected because of their signature", n, 3*count)
 	}
 	if o, _ := w.ledger.FSM.View().Organization(acme.id); state.Sessions.Count(o) != sessionsBefore {
-		t.Errorf("%d sessions, and there were %d", state.Sessions.Count(o), sessionsBefore)
+		t.Errorf("got %d sessions, want %d", state.Sessions.Count(o), sessionsBefore)
 	}
 	for i, f := range forgers {
 		if len(f.fetched) < 2 || len(f.fetched) > int(count*step/refetchInterval)+2 {
@@ -139,7 +139,7 @@ func TestAttack42_unknownKeyIDsCannotForceKeyFetches(t *testing.T) {
 		}
 		for j := 1; j < len(f.fetched); j++ {
 			if after := f.fetched[j].Sub(f.fetched[j-1]); after < refetchInterval {
-				t.Errorf("node %d fetched keys again %s after it had", i, after)
+				t.Errorf("node %d fetched keys again after only %s", i, after)
 				break
 			}
 		}
@@ -163,7 +163,7 @@ func (w *testEnv) sendForgedTokens(t *testing.T, x *tenant, node int, claims fun
 	}
 	callback := "/signin-oidc/" + string(x.connection) + "?" + query.Encode()
 	if a := w.serveOnNode(node, http.MethodGet, callback, "", http.Header{}, started.Result().Cookies()...); a.Code != http.StatusForbidden {
-		t.Errorf("a sign-in: %d after %d", a.Code, started.Code)
+		t.Errorf("sign-in: callback status %d, start status %d", a.Code, started.Code)
 	}
 	logout := url.Values{"logout_token": {newForgedJWT("logout+jwt", claims())}}.Encode()
 	if a := w.serveOnNode(node, http.MethodPost, "/backchannel-logout/"+string(x.connection), logout, http.Header{}); a.Code != http.StatusBadRequest {

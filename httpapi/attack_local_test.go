@@ -26,7 +26,7 @@ func TestAttack55_breakGlassWhileIdPIsHealthy(t *testing.T) {
 	checkSSOWorks := func() {
 		t.Helper()
 		if done := w.signIn(w.browser(), "bob@globex.example"); done.status != http.StatusSeeOther {
-			t.Fatalf("the provider: %d %v", done.status, w.logs.last("sign-in refused"))
+			t.Fatalf("sign-in through the identity provider: %d %v", done.status, w.logs.last("sign-in refused"))
 		}
 	}
 	// evidence returns the audit log entries for break-glass sessions, and the number of notification emails queued for
@@ -56,7 +56,7 @@ func TestAttack55_breakGlassWhileIdPIsHealthy(t *testing.T) {
 	p.extractFromEmail(breakGlassEmail, emailCodePattern)
 	p.wantSignedOut(b)
 	if rows, notified := evidence(); len(rows) != 0 || notified != 0 {
-		t.Errorf("nobody came in: %d rows, told %d times", len(rows), notified)
+		t.Errorf("before any sign-in: %d audit entries, %d notifications", len(rows), notified)
 	}
 
 	for n, firstFactor := range []func() reply{
@@ -74,7 +74,7 @@ func TestAttack55_breakGlassWhileIdPIsHealthy(t *testing.T) {
 		}
 		rows, notified := evidence()
 		if len(rows) != n+1 || notified != n+1 {
-			t.Fatalf("after %d sign-ins: %d rows, told %d times", n+1, len(rows), notified)
+			t.Fatalf("after %d sign-ins: %d audit entries, %d notifications", n+1, len(rows), notified)
 		}
 		if row := rows[0]; row.Subject != breakGlassEmail || row.Detail != string(session.ID) || row.At == 0 || row.Actor == "" {
 			t.Errorf("audit row %+v", row)
@@ -83,11 +83,11 @@ func TestAttack55_breakGlassWhileIdPIsHealthy(t *testing.T) {
 	checkSSOWorks()
 	p.checkBreakGlassPermissions(b)
 	if rows, notified := evidence(); len(rows) != 2 || notified != 2 {
-		t.Errorf("in the end %d rows, told %d times", len(rows), notified)
+		t.Errorf("at the end: %d audit entries, %d notifications", len(rows), notified)
 	}
 	w.ledger.Advance(time.Duration(directory.BreakGlassLifetime)*time.Microsecond + time.Second)
 	if page := p.getPage(b, "/api/v1/session"); page.status != http.StatusUnauthorized {
-		t.Errorf("after its hour the session answers %d", page.status)
+		t.Errorf("after an hour, the session endpoint returned %d, want 401", page.status)
 	}
 }
 
@@ -99,7 +99,7 @@ func (p *localEnv) checkBreakGlassPermissions(b *oidctest.Browser) {
 	cookies := b.Cookies(mustURL(p.testEnv.t, p.origin()))
 	i := slices.IndexFunc(cookies, func(c *http.Cookie) bool { return c.Name == "domicile_session" })
 	if i < 0 {
-		p.testEnv.t.Fatal("there is no session")
+		p.testEnv.t.Fatal("no session cookie")
 	}
 	for what, want := range map[string]int{
 		"GET " + base + "/connections": http.StatusOK, "GET " + base + "/users": http.StatusForbidden, "GET " + base + "/scim-tokens": http.StatusForbidden,

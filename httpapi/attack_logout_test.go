@@ -102,7 +102,7 @@ func TestAttack51_forgedBackChannelLogout(t *testing.T) {
 	w.t = t
 	w.wantSignedIn(alice, true)
 
-	t.Run("after its end, by any clock", func(t *testing.T) {
+	t.Run("expired, even allowing for clock skew", func(t *testing.T) {
 		w.t = t
 		token := acme.logoutToken("sub-alice", sid)
 		w.ledger.Advance(7*time.Minute + time.Second)
@@ -158,7 +158,7 @@ func TestAttack52_forgedFrontChannelLogout(t *testing.T) {
 		query  url.Values
 		want   int
 	}{
-		"nothing":            {acme, url.Values{}, http.StatusBadRequest},
+		"no parameters":      {acme, url.Values{}, http.StatusBadRequest},
 		"no sid":             {acme, url.Values{"iss": {issuer}}, http.StatusBadRequest},
 		"no iss":             {acme, url.Values{"sid": {sid}}, http.StatusBadRequest},
 		"empty sid":          {acme, url.Values{"iss": {issuer}, "sid": {""}}, http.StatusBadRequest},
@@ -183,7 +183,7 @@ func TestAttack52_forgedFrontChannelLogout(t *testing.T) {
 				t.Errorf("policy %q", a.header.Get("Content-Security-Policy"))
 			}
 			if after := w.ledger.FSM.View().Seq(); after != before {
-				t.Error("an outsider's request was written")
+				t.Error("a forged request caused a write to the ledger")
 			}
 			w.wantSignedIn(b, true)
 		})

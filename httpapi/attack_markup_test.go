@@ -20,7 +20,7 @@ func (w *testEnv) checkSecurityHeaders(a reply, what string, allowScripts bool) 
 	for directive := range strings.SplitSeq(a.header.Get("Content-Security-Policy"), ";") {
 		name, sources, _ := strings.Cut(strings.TrimSpace(directive), " ")
 		if _, twice := policy[name]; twice {
-			w.t.Errorf("%s: %s twice", what, name)
+			w.t.Errorf("%s: duplicate directive %s", what, name)
 		}
 		policy[name] = sources
 	}
@@ -68,7 +68,7 @@ func TestAttack48_claimsAreEscapedOnPages(t *testing.T) {
 		home := w.get(b, "/")
 		wantName := strings.ReplaceAll(name, "\u202e", "") // bidirectional override characters are removed
 		if home.status != http.StatusOK || !strings.Contains(home.body, "<h1>"+html.EscapeString(wantName)+"</h1>") {
-			t.Errorf("%q is not shown as it is: %d\n%s", name, home.status, home.body)
+			t.Errorf("%q is not displayed as text: %d\n%s", name, home.status, home.body)
 		}
 		w.checkSecurityHeaders(home, "home", false)
 		if a := w.get(b, "/api/v1/session"); !strings.HasPrefix(a.header.Get("Content-Type"), "application/json") ||
@@ -98,6 +98,6 @@ func TestAttack48_claimsAreEscapedOnPages(t *testing.T) {
 		slices.ContainsFunc(strings.FieldsFunc(description, func(r rune) bool { return strings.ContainsRune("<>/", r) }), func(part string) bool {
 			return len(part) > 6 && strings.Contains(page.body, part)
 		}) {
-		t.Errorf("the provider said %q:\n%s", description, page.body)
+		t.Errorf("the page must not repeat the identity provider's error description %q:\n%s", description, page.body)
 	}
 }

@@ -75,7 +75,7 @@ func newTrapListener(t *testing.T) *trapListener {
 	_, _ = io.Copy(io.Discard, conn)
 	_ = conn.Close()
 	if n := b.hits.Swap(0); n != 1 {
-		t.Fatalf("the bell rang %d times", n)
+		t.Fatalf("the listener accepted %d connections, want 1", n)
 	}
 	return b
 }
@@ -84,7 +84,7 @@ func newTrapListener(t *testing.T) *trapListener {
 func (b *trapListener) checkNoConnections(t *testing.T) {
 	t.Helper()
 	if n := b.hits.Swap(0); n != 0 {
-		t.Errorf("%d connections came to the inside", n)
+		t.Errorf("%d connections reached the internal network", n)
 	}
 }
 

@@ -65,7 +65,7 @@ func (p *oidfEnv) onlyRequestTo(path string) *http.Request {
 		}
 	}
 	if len(found) != 1 {
-		p.testEnv.t.Fatalf("the provider was asked %d times for %s", len(found), path)
+		p.testEnv.t.Fatalf("the identity provider received %d requests for %s, want 1", len(found), path)
 	}
 	return found[0]
 }
@@ -88,7 +88,7 @@ func (m *oidfModule) run(t *testing.T, mode directory.ResponseMode) {
 		return
 	}
 	if status, who := p.session(b); page.status != http.StatusOK || status != http.StatusOK {
-		t.Fatalf("the sign-in ended with %d, the session answers %d %v: %v", page.status, status, who, p.logs.last("sign-in refused"))
+		t.Fatalf("the sign-in ended with %d, and the session endpoint returned %d %v: %v", page.status, status, who, p.logs.last("sign-in refused"))
 	}
 	if m.check != nil {
 		m.check(t, p)
@@ -100,7 +100,7 @@ func basicModules() []oidfModule {
 	return []oidfModule{
 		{name: "oidcc-client-test", faults: []oidctest.Fault{oidctest.ThinToken}, check: func(t *testing.T, p *oidfEnv) {
 			if p.provider.Count(oidctest.EndpointToken) != 1 || p.provider.Count(oidctest.EndpointUserinfo) != 1 {
-				t.Errorf("the provider was asked %v", p.provider.Requests())
+				t.Errorf("the identity provider received %v", p.provider.Requests())
 			}
 		}},
 		{name: "oidcc-client-test-invalid-iss", faults: []oidctest.Fault{oidctest.IssWrong}, want: oidc.ReasonTokenIssuer},
@@ -197,7 +197,7 @@ func TestOIDF_basic(t *testing.T) {
 		defer source.Close()
 		p.checkClaimSourcesIgnored(t, map[string]any{"endpoint": source.URL, "access_token": "token"})
 		if hits.Load() != 0 {
-			t.Error("an address in a token was asked")
+			t.Error("the node fetched a URL from a token")
 		}
 	})
 }
@@ -250,7 +250,7 @@ func TestOIDF_config(t *testing.T) {
 		p.configureIdP("", oidctest.DiscoveryWrongIssuer)
 		idpURL, page := p.startSignIn(p.browser(), url.Values{"organization": {"acme"}})
 		if idpURL != "" || page.status != http.StatusForbidden || p.provider.Count(oidctest.EndpointAuthorize) != 0 {
-			t.Errorf("it started: %d %q", page.status, idpURL)
+			t.Errorf("the sign-in started despite the issuer mismatch: %d %q", page.status, idpURL)
 		}
 	})
 	wantSignIn := func(t *testing.T, p *oidfEnv, beforeCallback func()) {

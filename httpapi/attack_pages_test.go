@@ -25,14 +25,14 @@ func TestAttack44_secretIsNeverSentToAnotherIdP(t *testing.T) {
 	stored := func() *directory.Connection {
 		connection, ok := e.view().Connection(directory.ConnectionID(e.params["connection"]))
 		if !ok {
-			t.Fatal("the connection is gone")
+			t.Fatal("connection not found")
 		}
 		return connection
 	}
 	o.mustDo(http.StatusOK, adminRequest{method: "POST", path: path + "/secret", session: e.owner, body: `{"client_secret":"newer"}`})
 	before := *stored()
 	if len(before.PreviousSecret) == 0 {
-		t.Fatal("there is no second secret")
+		t.Fatal("the previous secret was not stored")
 	}
 	for name, masked := range map[string]string{
 		"nothing": "", "empty": `,"client_secret":""`, "redacted": `,"client_secret":"[redacted]"`, "null": `,"client_secret":null`,
@@ -52,7 +52,7 @@ func TestAttack44_secretIsNeverSentToAnotherIdP(t *testing.T) {
 	after := stored()
 	if after.Issuer != thief.URL || len(after.PreviousSecret) != 0 || slices.Equal(after.ClientSecret, before.ClientSecret) ||
 		slices.Equal(after.ClientSecret, before.PreviousSecret) {
-		t.Errorf("the other provider is shown one of the first's secrets: %+v", after)
+		t.Errorf("the connection kept a secret of the previous identity provider: %+v", after)
 	}
 	// A connection request cannot bypass this rule either.
 	created := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: e.path + "/connection-requests", session: e.owner, body: fmt.Sprintf(
@@ -91,15 +91,15 @@ func TestAttack47_siblingHostCookiesAreIgnored(t *testing.T) {
 	for _, name := range []string{"domicile_session", "__Secure-domicile_session", "__host-domicile_session", "__HOST-domicile_session", "Host-domicile_session", "__Host-domicile-session"} {
 		tossed := name + "=" + planted.Value
 		if status, _ := getSession(tossed); status != http.StatusUnauthorized {
-			t.Errorf("%s alone answers %d", name, status)
+			t.Errorf("%s alone: status %d", name, status)
 		}
 		for _, cookies := range []string{tossed + "; " + own.Name + "=" + own.Value, own.Name + "=" + own.Value + "; " + tossed} {
 			if status, body := getSession(cookies); status != http.StatusOK || !strings.Contains(body, "alice@acme.example") {
-				t.Errorf("%s beside the victim's own: %d %s", name, status, body)
+				t.Errorf("%s together with the victim's cookie: %d %s", name, status, body)
 			}
 		}
 		if a := w.do(w.browser(), http.MethodGet, "/", nil, "Cookie", tossed); a.header.Get("Location") != "/login" {
-			t.Errorf("%s: the front page leads to %q", name, a.header.Get("Location"))
+			t.Errorf("%s: the home page redirects to %q", name, a.header.Get("Location"))
 		}
 		w.do(w.browser(), http.MethodPost, "/logout", nil, "Cookie", tossed)
 	}
@@ -196,7 +196,7 @@ func (w *testEnv) probe(x *tenant, try func() reply) string {
 	seq, idpRequests := w.ledger.FSM.View().Seq(), len(x.provider.Requests())
 	a := try()
 	w.waitForEmails()
-	return fmt.Sprintf("%s\n%d written, %d asked", fingerprint(a), w.ledger.FSM.View().Seq()-seq, len(x.provider.Requests())-idpRequests)
+	return fmt.Sprintf("%s\n%d ledger writes, %d IdP requests", fingerprint(a), w.ledger.FSM.View().Seq()-seq, len(x.provider.Requests())-idpRequests)
 }
 
 // newEnumerationEnv creates an organization with active, deactivated, deleted, invited and break-glass users.
@@ -239,29 +239,29 @@ func TestAttack54_usersCannotBeEnumerated(t *testing.T) {
 	groups := make(map[string][]func() reply)
 	add := func(name string, try func() reply) { groups[name] = append(groups[name], try) }
 	for _, address := range enumerationEmails() {
-		add("address, of a domain with sign-in", post("/login/start", url.Values{"email": {address}}))
-		add("address, at the organization's link", post("/login/start", url.Values{"organization": {"acme"}, "email": {address}}))
-		add("mailed code", post("/login/local/mail", url.Values{"email": {address}, "organization": {"acme"}}))
-		add("mailed code, of no organization", post("/login/local/mail", url.Values{"email": {address}}))
+		add("email in a domain with SSO", post("/login/start", url.Values{"email": {address}}))
+		add("email on the organization's sign-in page", post("/login/start", url.Values{"organization": {"acme"}, "email": {address}}))
+		add("emailed code", post("/login/local/mail", url.Values{"email": {address}, "organization": {"acme"}}))
+		add("emailed code without an organization", post("/login/local/mail", url.Values{"email": {address}}))
 		add("recovery code", post("/login/emergency/recovery", url.Values{"email": {address}, "recovery": {"AAAAA-AAAAA-AAAAA-AAAAA"}}))
 	}
 	for _, address := range []string{"never@nowhere.example", "x@dormant.example", "never@dormant.example", "root@dormant.example"} {
 		try := post("/login/start", url.Values{"email": {address}})
-		add("address, of a domain without sign-in", func() reply {
+		add("email in a domain without SSO", func() reply {
 			page := try()
 			page.body = strings.Replace(page.body, `value="`+address+`"`, "", 1) // the form repeats the address so that the user can correct it
 			return page
 		})
 	}
 	for _, slug := range []string{"nothing", "dormant"} {
-		add("link of an organization", get("/login/"+slug))
-		add("organization that is named", post("/login/start", url.Values{"organization": {slug}}))
+		add("organization's sign-in page", get("/login/"+slug))
+		add("organization in the form", post("/login/start", url.Values{"organization": {slug}}))
 	}
 	for _, path := range []string{"/login/local", "/login/local?email=alice@acme.example", "/login/local?email=never@acme.example"} {
 		add("local page", get(path))
 	}
 	for _, path := range []string{"/login/emergency", "/login/emergency?email=root@acme.example", "/login/emergency?email=never@acme.example"} {
-		add("emergency page", get(path))
+		add("break-glass page", get(path))
 	}
 	for name, tries := range groups {
 		t.Run(name, func(t *testing.T) {
@@ -269,7 +269,7 @@ func TestAttack54_usersCannotBeEnumerated(t *testing.T) {
 			first := w.probe(acme, tries[0])
 			for i, try := range tries[1:] {
 				if got := w.probe(acme, try); got != first {
-					t.Errorf("try %d:\n%s\nand not\n%s", i+1, got, first)
+					t.Errorf("probe %d:\n%s\nwant:\n%s", i+1, got, first)
 				}
 			}
 		})
@@ -277,7 +277,7 @@ func TestAttack54_usersCannotBeEnumerated(t *testing.T) {
 	w.t = t
 	for _, email := range w.takeEmails() {
 		if email.To != "guest@acme.example" {
-			t.Errorf("a letter to %s", email.To)
+			t.Errorf("unexpected email to %s", email.To)
 		}
 	}
 }
@@ -302,7 +302,7 @@ func TestAttack54_refusalsAreIndistinguishable(t *testing.T) {
 				first = got
 			}
 			if got != first || !strings.HasPrefix(got, "403 ") {
-				t.Errorf("%s:\n%s\nand not\n%s", login, got, first)
+				t.Errorf("%s:\n%s\nwant:\n%s", login, got, first)
 			}
 		}
 	}

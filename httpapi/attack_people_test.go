@@ -68,10 +68,10 @@ func TestAttack30_accountPreHijacking(t *testing.T) {
 		attackAsOutsider(t, w)
 		o, _ := w.ledger.FSM.View().Organization(acme.id)
 		for user := range o.AllUsers() {
-			t.Errorf("%s was made", user.UserName)
+			t.Errorf("user %s was created", user.UserName)
 		}
 		if emails := w.takeEmails(); len(emails) != 0 {
-			t.Errorf("letters %v", emails)
+			t.Errorf("unexpected emails: %v", emails)
 		}
 	})
 	t.Run("in another organization", func(t *testing.T) {
@@ -86,7 +86,7 @@ func TestAttack30_accountPreHijacking(t *testing.T) {
 		evil.addIdPUser("sub-victim", address, nil)
 		evil.signInViaOrgLink(w.browser(), address)
 		if links := evil.linkedSubjects(planted); len(links) != 0 {
-			t.Errorf("evil's provider has no say in the address, and is tied to it: %v", links)
+			t.Errorf("evil's identity provider is not authoritative for the address, but was linked to it: %v", links)
 		}
 		if links := acme.linkedSubjects(victim); len(links) != 1 {
 			t.Errorf("links %v", links)
@@ -99,7 +99,7 @@ func TestAttack30_accountPreHijacking(t *testing.T) {
 		attackAsOutsider(t, w)
 		for _, email := range w.takeEmails() {
 			if email.To != address {
-				t.Errorf("a letter to %s", email.To)
+				t.Errorf("unexpected email to %s", email.To)
 			}
 		}
 		acme.addIdPUser("sub-mallory", address, map[string]any{"email_verified": false})
@@ -113,10 +113,10 @@ func TestAttack30_accountPreHijacking(t *testing.T) {
 		}
 		o, _ := w.ledger.FSM.View().Organization(acme.id)
 		if _, hasCredentials := o.Credentials(address); hasCredentials || state.Sessions.Count(o) != 1 {
-			t.Errorf("%d sessions, other keys: %v", state.Sessions.Count(o), hasCredentials)
+			t.Errorf("%d sessions, has local credentials: %v", state.Sessions.Count(o), hasCredentials)
 		}
 	})
-	t.Run("by the name that the identity gives itself", func(t *testing.T) {
+	t.Run("by a self-asserted name", func(t *testing.T) {
 		w := newTestEnv(t, false)
 		acme := w.addTenant("acme", "acme.example")
 		id := acme.addUser(directory.SourceInvited, invitedEmail, invitedEmail)
@@ -124,7 +124,7 @@ func TestAttack30_accountPreHijacking(t *testing.T) {
 		b := w.browser()
 		w.wantRefusal(b, acme.signInViaOrgLink(b, "mallory@acme.example"), oidc.ReasonNotProvisioned)
 		if links := acme.linkedSubjects(id); len(links) != 0 {
-			t.Errorf("the invited person is tied to %v", links)
+			t.Errorf("the invited user is linked to %v", links)
 		}
 	})
 }
@@ -145,7 +145,7 @@ func TestAttack33_justInTimeDoesNotRestoreRemovedUsers(t *testing.T) {
 			w.wantRefusal(b, w.signIn(b, email), oidc.ReasonInactive)
 		}
 		if o, _ := w.ledger.FSM.View().Organization(acme.id); o.UserCount(directory.SourceJIT) != 0 {
-			t.Errorf("%s: somebody was created", why)
+			t.Errorf("%s: a user was created just in time", why)
 		}
 	}
 	acme.propose(&command.ReplaceUser{ID: linked, UserFields: newUserFields("alice@acme.example", false, "alice@acme.example")})
@@ -159,7 +159,7 @@ func TestAttack33_justInTimeDoesNotRestoreRemovedUsers(t *testing.T) {
 	wantRefused("deleted, with another subject")
 	acme.addIdPUser("sub-carol", "carol@acme.example", nil)
 	if done := w.signIn(w.browser(), "carol@acme.example"); done.status != http.StatusSeeOther {
-		t.Errorf("a newcomer: %d", done.status)
+		t.Errorf("sign-in of a new user: status %d", done.status)
 	}
 }
 
@@ -186,7 +186,7 @@ func TestAttack34_idsAreOpaqueAndScopedToOrganization(t *testing.T) {
 	bob := acme.provision(token, `"userName":"bob","externalId":"`+alice+`"`)
 	foreignID := evil.provision(evilToken, `"userName":"eve","externalId":"7"`)
 	if a := acme.doSCIM(token, http.MethodPost, "/Users", `{"schemas":["`+userSchema+`"],"userName":"carol","externalId":8}`); a.status < 400 && !strings.Contains(a.body, `"externalId":"8"`) {
-		t.Errorf("a number is kept as a number: %d %s", a.status, a.body)
+		t.Errorf("a numeric externalId was not converted to a string: %d %s", a.status, a.body)
 	}
 	for subject, want := range map[string]string{
 		"7": alice, alice: bob, bob: "", "07": "", "7.0": "", "7e0": "", " 7": "", "+7": "", "７": "", "1": "", foreignID: "",
@@ -214,16 +214,16 @@ func TestAttack34_idsAreOpaqueAndScopedToOrganization(t *testing.T) {
 				t.Errorf("%s %s: %d %s", method, id, a.status, a.body)
 			}
 			if a := evil.doSCIM(token, method, "/Users/"+id, body); a.status != http.StatusUnauthorized {
-				t.Errorf("%s %s at the other's address: %d %s", method, id, a.status, a.body)
+				t.Errorf("%s %s at the other organization's URL: %d %s", method, id, a.status, a.body)
 			}
 		}
 	}
 	group := acme.doSCIM(token, http.MethodPost, "/Groups", `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:Group"],"displayName":"g","members":[{"value":"`+foreignID+`"}]}`)
 	if group.status < 400 && strings.Contains(acme.doSCIM(token, http.MethodGet, "/Groups", "").body, foreignID) {
-		t.Errorf("a foreign id is a member: %d %s", group.status, group.body)
+		t.Errorf("a user of another organization became a group member: %d %s", group.status, group.body)
 	}
 	if a := acme.doSCIM(token, http.MethodGet, "/Users?filter="+url.QueryEscape(`id eq "`+foreignID+`"`), ""); !strings.Contains(a.body, `"totalResults":0`) {
-		t.Errorf("a foreign id is found: %d %s", a.status, a.body)
+		t.Errorf("the filter found a user of another organization: %d %s", a.status, a.body)
 	}
 	if after := evil.doSCIM(evilToken, http.MethodGet, "/Users/"+foreignID, "").body; after != before || !strings.Contains(after, "eve") {
 		t.Errorf("changed from\n%s\nto\n%s", before, after)
@@ -258,10 +258,10 @@ func TestAttack35_scimCannotTakeOverInvitedUser(t *testing.T) {
 		}
 	}
 	if a := acme.doSCIM(token, http.MethodPost, "/Users", `{"schemas":["`+userSchema+`"],"userName":"`+strings.ToUpper(invitedEmail)+`"}`); a.status != http.StatusConflict {
-		t.Errorf("the same name again: %d %s", a.status, a.body)
+		t.Errorf("creating a user with the same name: %d %s", a.status, a.body)
 	}
 	if a := acme.doSCIM(token, http.MethodGet, "/Users?filter="+url.QueryEscape(`emails.value eq "`+invitedEmail+`"`), ""); !strings.Contains(a.body, `"totalResults":0`) {
-		t.Errorf("found: %s", a.body)
+		t.Errorf("the filter found the invited user: %s", a.body)
 	}
 	mallory := acme.provision(token, `"userName":"mallory@acme.example"`)
 	for _, address := range []string{invitedEmail, "victim@evil.example", "root@acme.example", "root@evil.example"} {
@@ -269,14 +269,14 @@ func TestAttack35_scimCannotTakeOverInvitedUser(t *testing.T) {
 		if a := acme.doSCIM(token, http.MethodPatch, "/Users/"+mallory, emailPatch(address)); a.status >= 500 {
 			t.Errorf("%s: %d %s", address, a.status, a.body)
 		}
-		t.Run("written "+address, func(t *testing.T) {
+		t.Run("email set to "+address, func(t *testing.T) {
 			w.t = t
 			// The invited user can still sign in with an emailed code, which is sent only to them.
 			b := w.browser()
 			w.do(b, http.MethodPost, "/login/local/mail", url.Values{"email": {invitedEmail}, "organization": {"acme"}})
 			emails := w.takeEmails()
 			if len(emails) != 1 || emails[0].To != invitedEmail {
-				t.Fatalf("letters %v", emails)
+				t.Fatalf("want one email to the invited user, got %v", emails)
 			}
 			code := emailCodePattern.FindStringSubmatch(emails[0].String())[1]
 			w.do(b, http.MethodPost, "/login/local/code", url.Values{"code": {code}})
@@ -290,7 +290,7 @@ func TestAttack35_scimCannotTakeOverInvitedUser(t *testing.T) {
 			}
 			w.do(w.browser(), http.MethodPost, "/login/local/mail", url.Values{"email": {"root@acme.example"}, "organization": {"acme"}})
 			if emails := w.takeEmails(); len(emails) != 0 {
-				t.Errorf("letters %v", emails)
+				t.Errorf("unexpected emails: %v", emails)
 			}
 		})
 	}
@@ -317,12 +317,12 @@ func TestAttack56_stolenSessionCannotLinkIdentity(t *testing.T) {
 	checkLinksUnchanged := func(when string) {
 		t.Helper()
 		if links := acme.linkedSubjects(alice); len(links) != 1 || links[0] != "sub-alice" {
-			t.Errorf("%s: alice is tied to %v", when, links)
+			t.Errorf("%s: alice is linked to %v", when, links)
 		}
 	}
 	thief := newThiefBrowser()
 	if a := w.signIn(thief, "mallory@acme.example"); a.status < 400 {
-		t.Errorf("mallory, whom nobody provisioned: %d", a.status)
+		t.Errorf("sign-in of mallory, who is not provisioned: status %d", a.status)
 	}
 	checkLinksUnchanged("an outsider's identity")
 	mallory := acme.addUser(directory.SourceSCIM, "mallory@acme.example", "mallory@acme.example")
@@ -351,5 +351,5 @@ func TestAttack56_stolenSessionCannotLinkIdentity(t *testing.T) {
 			}
 		}
 	}
-	checkLinksUnchanged("whatever the session was sent to")
+	checkLinksUnchanged("after requests with the stolen session")
 }

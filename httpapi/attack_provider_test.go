@@ -51,11 +51,11 @@ func TestAttack16_mixUpWithoutIssuer(t *testing.T) {
 	lured, victimQuery := w.startOrgSignIn(victim, "evil")
 	for name, address := range map[string]string{
 		"evil's redirect URI": rewriteQuery(lured, "client_id", "client-acme", "code_challenge", attackerQuery.Get("code_challenge"), "nonce", attackerQuery.Get("nonce")),
-		"as it came":          lured.String(),
+		"unchanged":           lured.String(),
 		"shared redirect URI": rewriteQuery(own, "redirect_uri", w.server.URL+"/signin-oidc", "state", victimQuery.Get("state")),
 	} {
 		if page := w.get(victim, address); page.status < 400 || page.header.Get("Location") != "" {
-			t.Errorf("%s: the honest provider answers %d to %q", name, page.status, page.header.Get("Location"))
+			t.Errorf("%s: the honest identity provider returned %d to %q", name, page.status, page.header.Get("Location"))
 		}
 	}
 	// With acme's own redirect URI, the identity provider does issue a code. But the code arrives at acme's callback,
@@ -66,7 +66,7 @@ func TestAttack16_mixUpWithoutIssuer(t *testing.T) {
 		t.Fatalf("%d to %s", page.status, code)
 	}
 	if a := w.get(victim, code.String()); a.status < 400 {
-		t.Errorf("acme's address answers %d", a.status)
+		t.Errorf("acme's callback returned %d", a.status)
 	}
 	if n := evil.provider.Count(oidctest.EndpointToken) + acme.provider.Count(oidctest.EndpointToken); n != 0 {
 		t.Errorf("%d codes were sent to a provider", n)
@@ -90,7 +90,7 @@ func TestAttack16_sharedRedirectURIRequiresReview(t *testing.T) {
 		})
 	}
 	if hasWarning(createRequest(withIss, true)) || hasWarning(createRequest(withoutIss, false)) {
-		t.Error("a warning without a reason")
+		t.Error("unexpected warning")
 	}
 	created := createRequest(withoutIss, true)
 	path := e.path + "/connection-requests/" + created["id"].(string)
@@ -119,7 +119,7 @@ func TestAttack16_sharedRedirectURIRequiresReview(t *testing.T) {
 	put.body = strings.TrimSuffix(put.body, "}") + `,"trust_shared_callback":true}`
 	o.mustDo(http.StatusCreated, put)
 	if log := o.do(adminRequest{method: "GET", path: e.path + "/audit"}).body; !strings.Contains(log, "created, shared_callback_trusted") {
-		t.Errorf("the audit log does not say so: %s", log)
+		t.Errorf("the audit log does not record the trust decision: %s", log)
 	}
 }
 
@@ -135,7 +135,7 @@ func TestAttack16_issStaysRequiredAtSharedRedirectURI(t *testing.T) {
 	})
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	if done := w.signIn(w.browser(), "alice@acme.example"); done.status != http.StatusSeeOther {
-		t.Fatalf("an honest answer: %d\n%s", done.status, done.body)
+		t.Fatalf("sign-in with iss: %d\n%s", done.status, done.body)
 	}
 	acme.configureIdP("", oidctest.IssNotSupported)
 	w.ledger.Advance(25 * time.Hour) // expire the cached discovery document
@@ -157,7 +157,7 @@ func TestAttack23_idpIgnoresPKCE(t *testing.T) {
 		{"ignored", []oidctest.Fault{oidctest.PKCEIgnored}, oidc.ReasonTokenNonce},
 		{"ignored, and not announced", []oidctest.Fault{oidctest.PKCEIgnored, oidctest.PKCENotAnnounced}, oidc.ReasonTokenNonce},
 		{"ignored, and the nonce is left out", []oidctest.Fault{oidctest.PKCEIgnored, oidctest.NonceMissing}, oidc.ReasonTokenNonce},
-		{"compared", nil, oidc.ReasonExchange},
+		{"verified", nil, oidc.ReasonExchange},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			w.t = t
@@ -175,7 +175,7 @@ func TestAttack23_idpIgnoresPKCE(t *testing.T) {
 		t.Errorf("no challenge is sent: %s", idpURL)
 	}
 	if done := w.signIn(w.browser(), "alice@acme.example"); done.status != http.StatusSeeOther {
-		t.Errorf("an honest sign-in: %d", done.status)
+		t.Errorf("sign-in without an attack: status %d", done.status)
 	}
 }
 
@@ -225,7 +225,7 @@ func TestAttack25_otherEntraTenant(t *testing.T) {
 	}
 	o, _ := c.ledger.FSM.View().Organization(c.id)
 	for link := range o.LinksOf(victim) {
-		t.Errorf("the victim is tied to %s", link.Subject)
+		t.Errorf("the victim is linked to %s", link.Subject)
 	}
 }
 
@@ -237,7 +237,7 @@ func TestAttack25_emailReassignedWithinTenant(t *testing.T) {
 	c.addUser(directory.SourceSCIM, "alice@acme.example", "alice@acme.example")
 	c.addIdPUser("sub-alice", "alice@acme.example", map[string]any{"tid": tenantA, "oid": "a-alice"})
 	if done := c.signInViaOrgLink(c.browser(), "alice@acme.example"); done.status != http.StatusSeeOther {
-		t.Fatalf("alice herself: %d %v", done.status, c.logs.last("sign-in refused"))
+		t.Fatalf("alice's own sign-in: %d %v", done.status, c.logs.last("sign-in refused"))
 	}
 	c.provider.RemoveUser("sub-alice")
 	c.addIdPUser("sub-mallory", "alice@acme.example", map[string]any{
@@ -293,18 +293,18 @@ func TestAttack27_googleAccountOutsideHostedDomain(t *testing.T) {
 	c := newKnownIdPEnv(t, "https://accounts.google.com", "acme.example", "acme.test")
 	c.addUser(directory.SourceSCIM, "alice@acme.example", "alice@acme.example")
 	for name, hosted := range map[string]any{
-		"none":             nil,
-		"empty":            "",
-		"another":          "evil.example",
-		"subdomain":        "mail.acme.example",
-		"suffix":           "evilacme.example",
-		"a list":           []string{"acme.example"},
-		"a truth":          true,
-		"in two":           "evil.example,acme.example",
-		"space around":     " acme.example",
-		"dot at the end":   "acme.example.",
-		"look-alike":       "ａcme.example",
-		"domain of no-one": "gmail.com",
+		"none":            nil,
+		"empty":           "",
+		"another":         "evil.example",
+		"subdomain":       "mail.acme.example",
+		"suffix":          "evilacme.example",
+		"a list":          []string{"acme.example"},
+		"a boolean":       true,
+		"two domains":     "evil.example,acme.example",
+		"leading space":   " acme.example",
+		"dot at the end":  "acme.example.",
+		"look-alike":      "ａcme.example",
+		"consumer domain": "gmail.com",
 	} {
 		t.Run(name, func(t *testing.T) {
 			c.testEnv.t = t
@@ -316,7 +316,7 @@ func TestAttack27_googleAccountOutsideHostedDomain(t *testing.T) {
 		})
 	}
 	c.testEnv.t = t
-	t.Run("an account that has left", func(t *testing.T) {
+	t.Run("account removed from the domain", func(t *testing.T) {
 		c.testEnv.t = t
 		c.addIdPUser("sub-alice", "alice@acme.example", map[string]any{"hd": "Acme.example"})
 		if done := c.signInViaOrgLink(c.browser(), "alice@acme.example"); done.status != http.StatusSeeOther {

@@ -38,7 +38,7 @@ func TestAttack45_openRedirectCorpus(t *testing.T) {
 			w.t = t
 			b := oidctest.NewBrowser(&http.Transport{TLSClientConfig: w.clientTLSConfig()})
 			if got := g.submit(b, "/projects/7?tab=b"); got != "/projects/7?tab=b" {
-				t.Fatalf("a path of ours leads to %q", got)
+				t.Fatalf("a valid local path redirects to %q", got)
 			}
 			accepted := 0
 			for _, target := range targets {
@@ -58,14 +58,14 @@ func TestAttack45_openRedirectCorpus(t *testing.T) {
 				case got != path:
 					t.Errorf("%.200q became %q", target, got)
 				case redirect.Origin(base, path) != w.server.URL:
-					t.Errorf("%.200q is let through", target)
+					t.Errorf("%.200q was accepted", target)
 				default:
 					accepted++
 					w.checkStaysOnOrigin(b, base, got)
 				}
 			}
 			if accepted > len(targets)/10 {
-				t.Errorf("%d of %d addresses are let through", accepted, len(targets))
+				t.Errorf("%d of %d URLs were accepted", accepted, len(targets))
 			}
 		})
 	}
@@ -84,7 +84,7 @@ func (w *testEnv) checkStaysOnOrigin(b *oidctest.Browser, base *url.URL, target 
 			return
 		}
 		if origin := redirect.Origin(base, next); origin != w.server.URL {
-			w.t.Errorf("%q leads on to %q, %s", target, next, origin)
+			w.t.Errorf("%q redirects to %q, origin %s", target, next, origin)
 			return
 		}
 		target = next
@@ -115,10 +115,10 @@ func (w *testEnv) returnURLInputs(x *tenant) []returnURLInput {
 			_, page := w.startSignIn(b, url.Values{"email": {"alice@acme.example"}, "return_to": {target}})
 			return finish(b, page)
 		}},
-		{name: "sign-in that a provider begins", stripsOrigin: true, submit: func(b *oidctest.Browser, target string) string {
+		{name: "IdP-initiated sign-in", stripsOrigin: true, submit: func(b *oidctest.Browser, target string) string {
 			return finish(b, w.initiate(b, http.MethodGet, "/login/initiate/"+string(x.connection), url.Values{"target_link_uri": {target}}))
 		}},
-		{name: "end of a sign-in that was begun elsewhere", maxLen: 2 << 10, submit: func(b *oidctest.Browser, target string) string {
+		{name: "callback of a sign-in started by a faulty node", maxLen: 2 << 10, submit: func(b *oidctest.Browser, target string) string {
 			callback := w.signInUntilCallback(b, "alice@acme.example", "/")
 			w.overwriteReturnURL(b, target)
 			return w.get(b, callback).header.Get("Location")
@@ -129,16 +129,16 @@ func (w *testEnv) returnURLInputs(x *tenant) []returnURLInput {
 		{name: "page of an organization", submit: func(b *oidctest.Browser, target string) string {
 			return returnToInPage(w.get(b, query("/login/"+x.slug, "return_to", target)))
 		}},
-		{name: "page without a provider", submit: func(b *oidctest.Browser, target string) string {
+		{name: "local sign-in page", submit: func(b *oidctest.Browser, target string) string {
 			return returnToInPage(w.get(b, query("/login/local", "return_to", target)))
 		}},
-		{name: "proxy, nobody is signed in", submit: func(b *oidctest.Browser, target string) string {
+		{name: "proxy, signed out", submit: func(b *oidctest.Browser, target string) string {
 			return returnURLOf(w.get(b, query("/auth/start", "rd", target)))
 		}},
-		{name: "proxy, nobody is signed in, as it is", submit: func(b *oidctest.Browser, target string) string {
+		{name: "proxy, signed out, encoded URL", submit: func(b *oidctest.Browser, target string) string {
 			return returnURLOf(w.get(b, "/auth/start?to="+base64.RawURLEncoding.EncodeToString([]byte(target))))
 		}},
-		{name: "proxy, somebody is signed in", submit: func(b *oidctest.Browser, target string) string {
+		{name: "proxy, signed in", submit: func(b *oidctest.Browser, target string) string {
 			if len(w.cookies(b, "domicile_session")) == 0 {
 				w.signIn(b, "alice@acme.example")
 			}
@@ -163,7 +163,7 @@ func (w *testEnv) overwriteReturnURL(b *oidctest.Browser, target string) {
 	w.t.Helper()
 	cookies := w.cookies(b, "domicile_tx_")
 	if len(cookies) != 1 {
-		w.t.Fatalf("%d sign-ins are under way", len(cookies))
+		w.t.Fatalf("got %d pending sign-ins, want 1", len(cookies))
 	}
 	cookie, box := cookies[0], w.parts.Keyring.Box("login transaction", testIdentity.Region, testIdentity.Cluster)
 	sealed, err := base64.RawURLEncoding.DecodeString(cookie.Value)

@@ -33,7 +33,7 @@ func TestAttributesPage_keepsAllCustomAttributesWithheld(t *testing.T) {
 	user := e.mustSCIM("POST", "/Users", `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User","`+urn+`"],"userName":"ada@acme.example","`+urn+`":{"salary":"1"}}`)
 	read := adminRequest{method: "GET", path: e.path + "/users/" + user["id"].(string), token: o.newRegionKeyHeader(`"rights":["people:read"],"attributes":["custom"]`)}
 	if got := fetchJSON[api.User](o, read).Attributes; len(got) != 0 {
-		t.Errorf("a key reads %s", got)
+		t.Errorf("the API key can read withheld attributes: %s", got)
 	}
 
 	e.submitAsOwner("/attributes", url.Values{"do": {"release"}, "name": {"custom"}})
@@ -42,6 +42,6 @@ func TestAttributesPage_keepsAllCustomAttributesWithheld(t *testing.T) {
 	}
 	wantList("title")
 	if got := fetchJSON[api.User](o, read).Attributes; len(got) != 1 {
-		t.Errorf("a key reads %s, want the salary", got)
+		t.Errorf("the API key reads %s, want the salary", got)
 	}
 }

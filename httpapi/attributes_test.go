@@ -64,31 +64,31 @@ func TestAttributes_areDisclosedOnlyIfListed(t *testing.T) {
 	checkAttributes(plain, "null")
 	checkAttributes("", "null")
 	if page := e.openPage("/attributes").body; strings.Count(page, "<bdi>Mirror</bdi>") != 2 {
-		t.Errorf("owners do not see who gets the two attributes:\n%s", page)
+		t.Errorf("the page does not show owners who receives the two attributes:\n%s", page)
 	}
 
 	before := e.lastUserEvent(ada, listing).ID
 	e.submitAsOwner("/attributes", url.Values{"do": {"withhold"}, "name": {"cost_center"}})
 	if e.lastUserEvent(ada, listing).ID != before {
-		t.Error("an attribute that nobody has or gets was withheld, and everybody is told again")
+		t.Error("withholding an unused attribute emitted a user event")
 	}
 	e.submitAsOwner("/attributes", url.Values{"do": {"withhold"}, "name": {"given_name"}})
 	if e.lastUserEvent(ada, listing).ID == before {
-		t.Error("no event takes the name from a copy whose key was revoked")
+		t.Error("no event removes the withheld name from copies made with a key that has since been revoked")
 	}
 	before = e.lastUserEvent(ada, listing).ID
 	e.submitAsOwner("/attributes", url.Values{"do": {"withhold"}, "name": {"title"}})
 	if checkAttributes(listing, `{"department":"Sums"}`); e.lastUserEvent(ada, listing).Type != "user.updated" || e.lastUserEvent(ada, listing).ID == before {
-		t.Error("no event takes the title from those who keep a copy")
+		t.Error("no event removes the withheld title from existing copies")
 	}
 	for wantCount, a := range map[string]adminRequest{"3": {session: e.owner}, "1": {}, "0": {token: plain}} {
 		a.method, a.path = "GET", e.path+"/users/"+ada+"/attributes"
 		if got := fetchJSON[api.UserAttributes](o, a).Attributes; fmt.Sprint(len(got)) != wantCount {
-			t.Errorf("%d are shown, want %s", len(got), wantCount)
+			t.Errorf("got %d attributes, want %s", len(got), wantCount)
 		}
 	}
 	if page := e.openPage("/people/" + ada).body; !strings.Contains(page, `<bdi>&lt;Analyst&gt;</bdi> <span class="chip warn">Withheld`) {
-		t.Errorf("the person's page:\n%s", page)
+		t.Errorf("the user's page does not mark the title as withheld:\n%s", page)
 	}
 	e.submitAsOwner("/attributes", url.Values{"do": {"release"}, "name": {"title"}})
 	checkAttributes(listing, `{"department":"Sums","title":"\u003cAnalyst\u003e"}`)
@@ -155,7 +155,7 @@ func TestReferenceIDs(t *testing.T) {
 	}
 
 	if found := fetchJSON[api.Organizations](o, adminRequest{method: "GET", path: "/api/v1/organizations?reference_id="}).Organizations; len(found) != 0 {
-		t.Errorf("an empty id finds %+v", found)
+		t.Errorf("an empty reference ID finds %+v", found)
 	}
 
 	from := o.listEvents("/api/v1/events?after=latest").Next
@@ -165,7 +165,7 @@ func TestReferenceIDs(t *testing.T) {
 	}
 	o.do(adminRequest{method: "DELETE", path: e.path})
 	if all := o.listEvents("/api/v1/events?after=" + from).Events; len(all) != 1 || all[0].ReferenceID != "c1" {
-		t.Errorf("the organization's end: %+v", all)
+		t.Errorf("events after deleting the organization: %+v", all)
 	}
 }
 
@@ -187,6 +187,6 @@ func TestReferenceIDs_concurrentWritesKeepIDsUnique(t *testing.T) {
 	}
 	wg.Wait()
 	if all := fmt.Sprint(statuses); strings.Count(all, "204") != 1 || strings.Count(all, "409") != 7 {
-		t.Errorf("eight want one id: %s", all)
+		t.Errorf("statuses of 8 concurrent requests for the same reference ID = %s, want one 204 and seven 409", all)
 	}
 }

@@ -32,7 +32,7 @@ func wantBrand(t *testing.T, what string, page reply, want bool) {
 	t.Helper()
 	for _, part := range []string{"Harbour &lt;Cloud&gt;", "/logo.", "/brand."} {
 		if !strings.Contains(page.body, "<main") || strings.Contains(page.body, part) != want {
-			t.Fatalf("%s (%d): has %q is not %t\n%s", what, page.status, part, want, page.body)
+			t.Fatalf("%s (%d): contains %q, want %t\n%s", what, page.status, part, want, page.body)
 		}
 	}
 }
@@ -50,9 +50,9 @@ func TestBrand_appearsDuringSSOSignIn(t *testing.T) {
 	plain := w.get(b, "/login/acme")
 	acme.setBrand()
 	page := w.get(b, "/login/acme")
-	wantBrand(t, "its link", page, true)
+	wantBrand(t, "organization's sign-in page", page, true)
 	if got, want := page.header.Get("Content-Security-Policy"), plain.header.Get("Content-Security-Policy"); got != want {
-		t.Errorf("the policy is %s, and was %s", got, want)
+		t.Errorf("Content-Security-Policy = %s, want %s", got, want)
 	}
 	for _, address := range brandAssetPattern.FindAllString(page.body, -1) {
 		got := w.get(b, address)
@@ -75,13 +75,13 @@ func TestBrand_appearsDuringSSOSignIn(t *testing.T) {
 	for _, path := range []string{"/logout", "/logout/done"} {
 		page = w.get(b, path)
 		if wantBrand(t, "signed out", page, true); !strings.Contains(page.body, `href="/login/acme"`) {
-			t.Errorf("%s does not lead to the organization's link:\n%s", path, page.body)
+			t.Errorf("%s does not link to the organization's sign-in page:\n%s", path, page.body)
 		}
 	}
 	w.signIn(b, "bob@other.example")
-	wantBrand(t, "another's home", w.get(b, "/"), false)
+	wantBrand(t, "home page of another organization", w.get(b, "/"), false)
 	w.do(b, http.MethodPost, "/logout", url.Values{})
-	wantBrand(t, "another signed out", w.get(b, "/logout"), false)
+	wantBrand(t, "signed out of another organization", w.get(b, "/logout"), false)
 }
 
 func TestBrand_appearsDuringLocalSignIn(t *testing.T) {
@@ -97,12 +97,12 @@ func TestBrand_appearsDuringLocalSignIn(t *testing.T) {
 	}
 	refused := p.post(b, "/login/local/passkey", url.Values{"response": {"{}"}, "organization": {"acme"}})
 	if wantBrand(t, "a refused passkey", refused, true); !strings.Contains(refused.body, `href="/login/local?organization=acme"`) {
-		t.Errorf("the next try has no brand:\n%s", refused.body)
+		t.Errorf("the retry link does not name the organization:\n%s", refused.body)
 	}
 	p.post(b, link+"/mail", nil)
 	wantBrand(t, "the code of an invitation", p.getPage(b, "/login/local/code"), true)
 	if emails := p.takeEmails(); len(emails) != 1 || emails[0].Organization != p.id {
-		t.Errorf("letters %+v", emails)
+		t.Errorf("want one email for the organization, got %+v", emails)
 	}
 	for _, c := range []struct{ email, organization string }{{invitedEmail, "acme"}, {invitedEmail, ""}, {"nobody@contractor.org", "acme"}} {
 		p.post(b, "/login/local/mail", url.Values{"email": {c.email}, "organization": {c.organization}}) // the brand must not reveal which organization invited the user
@@ -114,7 +114,7 @@ func TestBrand_appearsDuringLocalSignIn(t *testing.T) {
 		t.Fatal(err)
 	}
 	if emails := p.takeEmails(); len(emails) != 1 || !strings.Contains(emails[0].String(), "/login/emergency?organization=acme") {
-		t.Errorf("the address to keep has no brand: %v", emails)
+		t.Errorf("the break-glass link in the email does not name the organization: %v", emails)
 	}
 	p.sendEnrollmentLink(invitedEmail)
 	wantBrand(t, "a link that was replaced", p.getPage(b, link), true)

@@ -31,8 +31,8 @@ func TestConsent_requiresOwnerOrOwnersAPIKey(t *testing.T) {
 	regionChildKey, _ := newKey(keys, regionKey)
 	link := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: e.path + "/setup-links", body: `{"steps":["sign-in"]}`, session: e.owner, site: "same-origin"})
 	for name, by := range map[string]adminRequest{
-		"the operator": {}, "the operator's browser": browser, "a key that the operator created": operatorKey, "a key of that key": operatorChildKey,
-		"a key from the operator's browser": browserKey, "a key of the region": regionKey, "a key that it created": regionChildKey,
+		"the operator": {}, "the operator's browser": browser, "a key that the operator created": operatorKey, "a key created by that key": operatorChildKey,
+		"a key from the operator's browser": browserKey, "a key of the region": regionKey, "a key created by a key of the region": regionChildKey,
 		"an owner's setup link": {linkCookie: o.followLink("GET", linkPath(t, link), "/console/acme/sign-in")},
 	} {
 		if status := consent(by); status != http.StatusForbidden {

@@ -142,13 +142,13 @@ func (a *server) authorizePage(c *gin.Context, page *pages.Page) (v *pages.Reque
 func (a *server) resolvePageOrganization(c *gin.Context, caller api.Caller, slug string) (pages.Organization, error) {
 	if slug == "" {
 		if caller.Authority != api.Operator {
-			return pages.Organization{}, directory.Errorf(directory.KindForbidden, "", "only the operator of the service may do this")
+			return pages.Organization{}, directory.Errorf(directory.KindForbidden, "", "only the operator of the service can do this")
 		}
 		return pages.Organization{}, nil
 	}
 	o, err := a.Console.CallerOrganization(c.Request.Context(), caller, slug)
 	if directory.KindOf(err) == directory.KindNotFound {
-		err = directory.Errorf(directory.KindNotFound, "", "you have no organization at this address")
+		err = directory.Errorf(directory.KindNotFound, "", "this organization does not exist, or you do not have access to it")
 	}
 	if err != nil {
 		return pages.Organization{}, err
@@ -159,7 +159,7 @@ func (a *server) resolvePageOrganization(c *gin.Context, caller api.Caller, slug
 // renderOperatorSignIn renders a page that explains how the operator signs in.
 func (a *server) renderOperatorSignIn(c *gin.Context) error {
 	return a.render(c, http.StatusUnauthorized, ui.Message{
-		Frame: a.frame("For the operator"), Tone: ui.ToneNotice, Heading: "For the operator of this region",
+		Frame: a.frame("For the operator"), Tone: ui.ToneNotice, Heading: "Operator sign-in required",
 		Text:   "You need a one-time link to open these pages.",
 		Advice: "Run “domicile console” to get one.", Action: "Go to sign-in", Link: pathLogin,
 	})

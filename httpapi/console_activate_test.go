@@ -16,9 +16,9 @@ func TestConsole_activatesInactiveUser(t *testing.T) {
 	}
 	const button = `value="activate"`
 	if got := e.submitAsOwner("/people/"+id, url.Values{"do": {"save"}, "display_name": {"Lee"}}); !strings.Contains(got.body, button) {
-		t.Errorf("saving a name has activated her, or the page has no button: %d\n%s", got.status, got.body)
+		t.Errorf("saving the name activated the user, or the page has no activate button: %d\n%s", got.status, got.body)
 	} else if strings.Contains(got.body, "Not in any team") {
-		t.Error("the page claims that she has no teams, which it cannot know")
+		t.Error("the page claims that the user has no teams, which is unknown for inactive users")
 	}
 	if got := e.submitAsOwner("/people/"+id, url.Values{"do": {"activate"}, "active": {"true"}}); got.status != http.StatusOK || strings.Contains(got.body, button) {
 		t.Errorf("activated: %d\n%s", got.status, got.body)

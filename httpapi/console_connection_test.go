@@ -31,12 +31,12 @@ func (x *tenant) checkConsolePage(b *oidctest.Browser, path string, present, abs
 	page := x.env.get(b, "/console/acme"+path)
 	for _, text := range present {
 		if !strings.Contains(page.body, text) {
-			x.env.t.Errorf("%s: %d without %q\n%s", path, page.status, text, page.body)
+			x.env.t.Errorf("%s: status %d, page does not contain %q\n%s", path, page.status, text, page.body)
 		}
 	}
 	for _, text := range absent {
 		if strings.Contains(page.body, text) {
-			x.env.t.Errorf("%s: %d with %q\n%s", path, page.status, text, page.body)
+			x.env.t.Errorf("%s: status %d, page must not contain %q\n%s", path, page.status, text, page.body)
 		}
 	}
 	return page
@@ -126,10 +126,10 @@ func TestConsole_reportsSpecificRefusalReason(t *testing.T) {
 		started := w.do(b, http.MethodPost, "/console/acme/sign-in", url.Values{"do": {"test"}, "connection": {string(sub.connection)}})
 		b.StopAt = nil
 		if started.status != http.StatusSeeOther {
-			t.Fatalf("the test does not begin: %d\n%s", started.status, started.body)
+			t.Fatalf("the test sign-in did not start: %d\n%s", started.status, started.body)
 		}
 		if got := w.get(b, w.authenticateAtIdP(b, started.header.Get("Location"), email)); !strings.Contains(got.body, want.text) {
-			t.Errorf("the test of %s: %d\n%s", email, got.status, got.body)
+			t.Errorf("test sign-in of %s: %d\n%s", email, got.status, got.body)
 		}
 	}
 }
@@ -195,15 +195,15 @@ func TestConsole_confirmsBeforeDisablingConnection(t *testing.T) {
 		t.Fatalf("%d\n%s", confirmPage.status, confirmPage.body)
 	}
 	if c := x.storedConnection(); !c.Enabled {
-		t.Fatal("the question was the answer")
+		t.Fatal("the connection was disabled without confirmation")
 	}
 	confirmForm := defaultFormValues(t, reply{body: confirmPage.body}, "disable-now")
 	w.do(b, http.MethodPost, "/console/acme/sign-in", confirmForm)
 	if c := x.storedConnection(); c.Enabled {
-		t.Error("the connection is still on")
+		t.Error("the connection is still enabled")
 	}
 	if status, _ := w.session(b); status != http.StatusUnauthorized {
-		t.Errorf("the session that came through it answers %d", status)
+		t.Errorf("session of the disabled connection: status %d, want 401", status)
 	}
 }
 
@@ -241,7 +241,7 @@ func TestConsole_connectionFormShowsAllErrors(t *testing.T) {
 	form["domains"], form["scopes"], form["break_glass"] = []string{"gmail.com"}, []string{`a"b`}, []string{"it@else.example"}
 	got := w.do(b, http.MethodPost, page, form)
 	if n := strings.Count(got.body, `class="fault"`); got.status != http.StatusBadRequest || n != 3 || strings.Contains(got.body, "hush hush") {
-		t.Fatalf("%d with %d faults\n%s", got.status, n, got.body)
+		t.Fatalf("status %d with %d field errors\n%s", got.status, n, got.body)
 	}
 	retry := defaultFormValues(t, reply{body: got.body}, "create")
 	retry["domains"], retry["scopes"], retry["break_glass"] = nil, nil, nil
@@ -265,12 +265,12 @@ func TestConsole_secondConnectionDoesNotTakeOverDomains(t *testing.T) {
 	w, x, b := newTenantWithOwner(t)
 	form := defaultFormValues(t, reply{body: w.get(b, "/console/acme/connect/generic").body}, "create")
 	if form.Get("domains") != "" {
-		t.Errorf("%q is filled in, which leads to another connection", form.Get("domains"))
+		t.Errorf("the form prefills %q, which belongs to another connection", form.Get("domains"))
 	}
 	x.propose(&command.PutConnection{ID: "second", Issuer: x.provider.Issuer(), ClientID: "second", Enabled: true})
 	body := x.env.get(b, "/console/acme/sign-in").body
 	if !strings.Contains(body, "This connection is not used, because all your domains belong to ") || strings.Count(body, "all verified domains") != 1 {
-		t.Errorf("two connections have all domains\n%s", body)
+		t.Errorf("the page shows both connections as covering all domains\n%s", body)
 	}
 	x.addSubsidiary("new.example")
 	x.checkConsolePage(b, "/sign-in", []string{"all verified domains that no other connection uses"}, nil)
@@ -287,6 +287,6 @@ func TestConsole_linksToPendingConnectionChange(t *testing.T) {
 	x.checkConsolePage(b, "/sign-in", []string{link + ">Continue the change"}, []string{"Edit connection"})
 	resubmitted := x.submitConsoleForm(b, "/console/acme"+page, form)
 	if resubmitted.status != http.StatusConflict || !strings.Contains(resubmitted.body, `<a href="`+request+`">Open</a>`) || strings.Contains(resubmitted.body, "Request "+request[strings.LastIndexByte(request, '/')+1:]) {
-		t.Errorf("%d does not lead to %s\n%s", resubmitted.status, request, resubmitted.body)
+		t.Errorf("status %d, want a conflict page that links to %s\n%s", resubmitted.status, request, resubmitted.body)
 	}
 }

@@ -27,21 +27,21 @@ func TestConsole_confirmsNewOwners(t *testing.T) {
 	}
 	roleForm := defaultFormValues(t, e.openPage(ann), "give")
 	if roleForm.Get("role") != "" {
-		t.Errorf("%q is chosen beforehand", roleForm.Get("role"))
+		t.Errorf("role %q is preselected", roleForm.Get("role"))
 	}
 	if got := e.submitAsOwner(ann, roleForm); got.status != http.StatusBadRequest || !strings.Contains(got.body, "Choose a role.") {
 		t.Errorf("no role: %d\n%s", got.status, got.body)
 	}
 	confirmPage := e.submitAsOwner(ann, withFormValues(roleForm, "role", "owner"))
 	if !strings.Contains(confirmPage.body, "Make ann@acme.example an owner?") || role(e.params["user"]) != "member" {
-		t.Fatalf("nobody asks: %s\n%s", role(e.params["user"]), confirmPage.body)
+		t.Fatalf("no confirmation was requested; the role is %s\n%s", role(e.params["user"]), confirmPage.body)
 	}
 	if e.submitAsOwner(ann, defaultFormValues(t, confirmPage, "give")); role(e.params["user"]) != "owner" {
-		t.Errorf("after the answer: %s", role(e.params["user"]))
+		t.Errorf("role after the confirmation = %s", role(e.params["user"]))
 	}
 	invite := withFormValues(defaultFormValues(t, e.openPage("/people"), "invite"), "email", "kim@acme.example", "role", "owner")
 	if confirmPage := e.submitAsOwner("/people", invite); !strings.Contains(confirmPage.body, "Make kim@acme.example an owner?") || strings.Contains(e.openPage("/people").body, "kim@") {
-		t.Errorf("an invitation makes an owner without a question\n%s", confirmPage.body)
+		t.Errorf("an owner was invited without confirmation\n%s", confirmPage.body)
 	}
 }
 
@@ -64,7 +64,7 @@ func TestConsole_showsAccurateConfirmationAndExpiryDate(t *testing.T) {
 		SecretExpires: directory.Time(time.Date(2031, 5, 8, 0, 0, 0, 0, time.UTC).UnixMicro()), // the 7th is the last day
 	})
 	if page := e.openPage("/sign-in").body; !strings.Contains(page, "May 7, 2031") || strings.Contains(page, "2031-05-08") {
-		t.Errorf("the last day is another one\n%s", page)
+		t.Errorf("the page shows the wrong expiry date\n%s", page)
 	}
 }
 
@@ -103,7 +103,7 @@ func TestConsole_sortsAndSearchesUsers(t *testing.T) {
 	}
 	page := e.openPage("/people").body
 	if !strings.Contains(page, "9 people") || strings.Index(page, "Ágnes Nagy") > strings.Index(page, "zoe Young") {
-		t.Errorf("the page has another order, or no count\n%s", page)
+		t.Errorf("the page has the wrong order or no count\n%s", page)
 	}
 	for query, status := range map[string]int{"?order=age": http.StatusBadRequest, "?order=name&page_token=eA": http.StatusBadRequest} {
 		if got := o.do(adminRequest{method: "GET", path: e.path + "/users" + query}); got.status != status {
@@ -129,12 +129,12 @@ func TestConsole_searchesGroupsAndTeams(t *testing.T) {
 		"/groups?prefix=b%C3%BC": "Büro Süd", // old URLs must keep working
 	} {
 		if page := e.openPage(path).body; !strings.Contains(page, name) || strings.Contains(page, "name 001") || !regexp.MustCompile(`>1 (group|team)\.`).MatchString(page) {
-			t.Errorf("%s does not find %s alone\n%s", path, name, page)
+			t.Errorf("%s should find only %s\n%s", path, name, page)
 		}
 	}
 	for _, path := range []string{"/rules", "/people"} {
 		if page := e.openPage(path).body; !regexp.MustCompile(`>\d+ of 50\d shown; type to search</option></datalist>`).MatchString(page) {
-			t.Errorf("%s: suggestions do not say how many there are\n%s", path, page)
+			t.Errorf("%s: the suggestions do not show the total count\n%s", path, page)
 		}
 	}
 }
@@ -160,7 +160,7 @@ func TestConsole_hidesForbiddenActionsAndExplainsLocks(t *testing.T) {
 				continue
 			}
 			if got := getAsGuest(to.RequestURI()); got.status == http.StatusForbidden {
-				t.Errorf("%s leads to %s, which is closed", path, link[1])
+				t.Errorf("%s links to %s, which is forbidden", path, link[1])
 			}
 		}
 	}
@@ -169,7 +169,7 @@ func TestConsole_hidesForbiddenActionsAndExplainsLocks(t *testing.T) {
 	for path, forbidden := range map[string][]string{"/requests/" + e.params["request"]: {"delete"}, "/directory-sync": {"create-client", "approve-client", "delete-client", "revoke-token", "pause"}, "/domains": {"remove"}} {
 		for _, do := range forbidden {
 			if button := `name="do" value="` + do + `"`; strings.Contains(getAsGuest("/console/acme"+path).body, button) || !strings.Contains(e.openPage(path).body, button) {
-				t.Errorf("%s: %s is there for a guest, or for nobody", path, do)
+				t.Errorf("%s: button %s must be shown to the owner but not to the holder of a setup link", path, do)
 			}
 		}
 	}
@@ -192,7 +192,7 @@ func TestConsole_rejectedFormShowsErrorsAndKeepsSecret(t *testing.T) {
 		`<a href="#name">`: 1, `<a href="#scim_principal">`: 1, `aria-invalid="true"`: 2, `autofocus`: 1, "“Theirs”": 2, "“Their own”": 2, `role="alert"`: 1,
 	} {
 		if strings.Count(got.body, text) != times {
-			t.Errorf("%q is there %d times, want %d\n%s", text, strings.Count(got.body, text), times, got.body)
+			t.Errorf("%q appears %d times, want %d\n%s", text, strings.Count(got.body, text), times, got.body)
 		}
 	}
 
@@ -213,10 +213,10 @@ func TestConsole_rejectedFormShowsErrorsAndKeepsSecret(t *testing.T) {
 	retry.Set("version", "0") // skip the version check
 	stolen := o.do(adminRequest{method: "POST", path: "/console/acme" + page, body: retry.Encode(), contentType: formContentType, site: "same-origin", session: e.breakGlass})
 	if stolen.status != http.StatusOK || sealedLen() != before {
-		t.Errorf("somebody else sends the secret: %d\n%s", stolen.status, stolen.body)
+		t.Errorf("a different user submitted the carried-over secret: %d\n%s", stolen.status, stolen.body)
 	}
 	if got := e.submitAsOwner(page, retry); got.status != http.StatusOK || sealedLen() != before+len(secret)-len("hush") {
-		t.Errorf("sent again: %d with a secret of %d bytes, before %d\n%s", got.status, sealedLen(), before, got.body)
+		t.Errorf("resubmitted form: status %d, secret has %d bytes and had %d before\n%s", got.status, sealedLen(), before, got.body)
 	}
 	if strings.Contains(o.logs.String(), secret) {
 		t.Error("the secret is in the log")

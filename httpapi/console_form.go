@@ -35,9 +35,9 @@ func (a *server) mergeConcurrentEdits(c *gin.Context, all []pages.Page, page *pa
 		var errs []error
 		for _, field := range conflicts {
 			if value := form.DisplayValue(field); value != "" {
-				errs = append(errs, directory.Errorf(directory.KindConflict, field, "somebody has changed this to “%s” in the meantime: submit the form again to replace it", value))
+				errs = append(errs, directory.Errorf(directory.KindConflict, field, "someone else changed this value to “%s” while you were editing; submit the form again to overwrite it", value))
 			} else {
-				errs = append(errs, directory.Errorf(directory.KindConflict, field, "somebody has removed this value in the meantime: submit the form again to replace it"))
+				errs = append(errs, directory.Errorf(directory.KindConflict, field, "someone else removed this value while you were editing; submit the form again to save your value"))
 			}
 		}
 		return directory.JoinErrors(errs...)

@@ -44,40 +44,40 @@ func TestConsole_logsShowNamesInsteadOfIDs(t *testing.T) {
 		"Key created x · Rights: people:read",
 	} {
 		if !strings.Contains(text, want) {
-			t.Errorf("the audit log does not say %q\n%s", want, text)
+			t.Errorf("the audit log does not contain %q\n%s", want, text)
 		}
 	}
 	for _, kind := range []string{"user", "team", "connection", "request", "token", "client", "key"} {
 		if strings.Contains(text, e.params[kind]) {
-			t.Errorf("the audit log shows the id of a %s\n%s", kind, text)
+			t.Errorf("the audit log shows the ID of a %s\n%s", kind, text)
 		}
 	}
 	for _, target := range []string{"teams/" + e.params["team"], "webhooks/" + hook} {
 		if !strings.Contains(page, `href="/console/acme/`+target) {
-			t.Errorf("the audit log does not lead to %s\n%s", target, page)
+			t.Errorf("the audit log does not link to %s\n%s", target, page)
 		}
 	}
 	if strings.Contains(text, deletedTeam) || strings.Contains(text, deletedHook) || strings.Contains(page, "/teams/"+deletedTeam) {
-		t.Errorf("the audit log shows the id of what is gone, or leads there\n%s", page)
+		t.Errorf("the audit log shows the ID of a deleted resource or links to it\n%s", page)
 	}
 	page, text = read("/sync-log")
 	if strings.Contains(text, sam) || strings.Contains(text, "user:") {
-		t.Errorf("the sync log shows ids\n%s", text)
+		t.Errorf("the sync log shows IDs\n%s", text)
 	}
 	row := regexp.MustCompile(`href="(sync-log/[^"]+)">\s*Create:\s*<bdi>sam`).FindStringSubmatch(page)
 	if row == nil {
 		t.Fatalf("sam is not in the sync log\n%s", page)
 	}
 	if page, _ := read("/" + row[1]); !strings.Contains(page, `href="/console/acme/people/`+sam) {
-		t.Errorf("the row does not lead to sam\n%s", page)
+		t.Errorf("the row does not link to sam\n%s", page)
 	}
 	_, text = read("/events")
 	for _, want := range []string{"role.changed ann@acme.example Member", "team.member.added sam Sales Member", "group.member.added sam Sales"} {
 		if !strings.Contains(text, want) {
-			t.Errorf("the events do not say %q\n%s", want, text)
+			t.Errorf("the events do not contain %q\n%s", want, text)
 		}
 	}
 	if all := o.do(adminRequest{method: "GET", path: "/region/events", linkCookie: o.signInAsOperator()}).body; !strings.Contains(all, `href="/console/acme/people/`+sam) {
-		t.Errorf("the region's events do not lead to sam\n%s", all)
+		t.Errorf("the region's events do not link to sam\n%s", all)
 	}
 }

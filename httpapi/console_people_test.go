@@ -17,7 +17,7 @@ func TestConsole_teamAdministratorManagesOnlyOwnTeam(t *testing.T) {
 	team := "/console/acme/teams/" + e.params["team"]
 	get := func(path string) reply { return o.do(adminRequest{method: "GET", path: path, session: e.member}) }
 	if home := get("/").body; !strings.Contains(home, `href="`+team+`"`) || strings.Contains(home, `href="/console/acme"`) {
-		t.Errorf("the way to the team is not on the first page:\n%s", home)
+		t.Errorf("the home page must link to the team but not to the whole console:\n%s", home)
 	}
 	put := func(user string) reply {
 		form := url.Values{"do": {"put"}, "user": {user}, "role": {"member"}}
@@ -27,7 +27,7 @@ func TestConsole_teamAdministratorManagesOnlyOwnTeam(t *testing.T) {
 		t.Errorf("bob is not in the team: %d\n%s", got.status, got.body)
 	}
 	if got := put("nobody@acme.example"); got.status != http.StatusNotFound || !strings.Contains(got.body, `value="nobody@acme.example"`) {
-		t.Errorf("somebody who is not there: %d\n%s", got.status, got.body)
+		t.Errorf("adding an unknown user: %d\n%s", got.status, got.body)
 	}
 	if got := get("/console/acme/teams"); got.status != http.StatusForbidden {
 		t.Errorf("all teams: %d", got.status)
@@ -58,7 +58,7 @@ func TestConsole_managesUsers(t *testing.T) {
 		"/people/" + e.params["user"] + "?lacks=%": "Explain",
 	} {
 		if got := get(path); !strings.Contains(got, text) || strings.Contains(got, "<script>") {
-			t.Errorf("%s does not say %q\n%s", path, text, got)
+			t.Errorf("%s does not contain %q\n%s", path, text, got)
 		}
 	}
 	for name, text := range map[string]string{"Inhaber": "Keine Gruppe ist dafür zugeordnet", "mitglied": "Die Person hat sie bereits", "administrator": "Keine Gruppe ist dafür zugeordnet"} {
@@ -73,15 +73,15 @@ func TestConsole_managesUsers(t *testing.T) {
 	}
 	for _, step := range []struct{ do, source string }{{"take", "invited"}, {"hand-over", "scim"}, {"take", "invited"}} {
 		if got := e.submitAsOwner("/people", url.Values{"do": {step.do}, "ids": {sam}, "sure": {"yes"}}); got.status != http.StatusOK || source() != step.source {
-			t.Errorf("%s: %d, now from %s", step.do, got.status, source())
+			t.Errorf("%s: status %d, source is now %s", step.do, got.status, source())
 		}
 	}
 	if got := e.submitAsOwner("/people", url.Values{"do": {"take"}}); got.status != http.StatusBadRequest {
-		t.Errorf("nobody is ticked: %d", got.status)
+		t.Errorf("no user selected: status %d", got.status)
 	}
 	e.submitAsOwner("/people/"+sam, url.Values{"do": {"delete"}})
 	if got := get("/restore"); !strings.Contains(got, "sam") {
-		t.Errorf("whoever was removed is not there to be restored\n%s", got)
+		t.Errorf("the deleted user is not listed on the restore page\n%s", got)
 	}
 	if got := e.submitAsOwner("/restore", url.Values{"do": {"restore"}, "user": {sam}}); got.status != http.StatusOK || source() != "invited" {
 		t.Errorf("restored: %d", got.status)
@@ -99,10 +99,10 @@ func TestConsole_changesUserEmail(t *testing.T) {
 		return e.submitAsOwner(lee, url.Values{"do": {"save"}, "email": {address}})
 	}
 	if got := setEmail("lee@acme.example"); got.status != http.StatusOK || !strings.Contains(got.body, `value="lee@acme.example"`) || strings.Contains(got.body, "le@acme.example<") {
-		t.Errorf("moved: %d\n%s", got.status, got.body)
+		t.Errorf("changing the email address: %d\n%s", got.status, got.body)
 	}
 	if got := setEmail("bob@acme.example"); got.status != http.StatusConflict || !strings.Contains(got.body, "is somebody’s") && !strings.Contains(got.body, "is somebody&#39;s") || !strings.Contains(got.body, `value="bob@acme.example"`) {
-		t.Errorf("taken: %d\n%s", got.status, got.body)
+		t.Errorf("email address already in use: %d\n%s", got.status, got.body)
 	}
 	for body, status := range map[string]int{
 		`{"email":5}`:       http.StatusBadRequest,
@@ -126,16 +126,16 @@ func TestConsole_invitesUserToTeam(t *testing.T) {
 		return e.submitAsOwner("/people", url.Values{"do": {"invite"}, "email": {address}, "teams.team": {team}, "teams.role": {"administrator"}})
 	}
 	if got := invite("kim@acme.example", "shipping"); got.status != http.StatusOK || !strings.Contains(got.body, `Shipping</a></td><td data-label="Role">Administrator`) {
-		t.Errorf("in a team: %d\n%s", got.status, got.body)
+		t.Errorf("inviting with a team: %d\n%s", got.status, got.body)
 	}
 	if got := invite("lou@acme.example", " "); got.status != http.StatusOK || !strings.Contains(got.body, "Not in any team") {
-		t.Errorf("in none: %d\n%s", got.status, got.body)
+		t.Errorf("inviting without a team: %d\n%s", got.status, got.body)
 	}
 	if got := invite("max@acme.example", "Nowhere"); got.status != http.StatusBadRequest || !strings.Contains(got.body, `value="Nowhere"`) {
-		t.Errorf("in one that is not there: %d\n%s", got.status, got.body)
+		t.Errorf("inviting with an unknown team: %d\n%s", got.status, got.body)
 	}
 	list := o.do(adminRequest{method: "GET", path: "/console/acme/people?search=kim%40", session: e.owner}).body
 	if !strings.Contains(list, `<td data-label="Role">Member</td>`) {
-		t.Errorf("the list does not say the role\n%s", list)
+		t.Errorf("the list does not show the role\n%s", list)
 	}
 }

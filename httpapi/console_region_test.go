@@ -38,9 +38,9 @@ func TestConsole_regionPagesRequireOperator(t *testing.T) {
 			ask  adminRequest
 			want int
 		}{
-			"the operator":           {adminRequest{linkCookie: operator}, http.StatusOK},
-			"an owner":               {adminRequest{session: e.owner}, http.StatusForbidden},
-			"somebody not signed in": {adminRequest{token: "-"}, http.StatusUnauthorized},
+			"the operator":      {adminRequest{linkCookie: operator}, http.StatusOK},
+			"an owner":          {adminRequest{session: e.owner}, http.StatusForbidden},
+			"an anonymous user": {adminRequest{token: "-"}, http.StatusUnauthorized},
 		} {
 			c.ask.method, c.ask.path = "GET", address
 			if got := o.do(c.ask); got.status != c.want || strings.Contains(got.body, "ZgotmplZ") || strings.Contains(got.body, "<b>") {
@@ -68,7 +68,7 @@ func TestConsole_reviewUsesFormLabels(t *testing.T) {
 		}
 	}
 	if strings.Contains(changes, "client_id") || strings.Contains(changes, "[") {
-		t.Errorf("the review speaks as the API does\n%s", changes)
+		t.Errorf("the review shows raw API names or values\n%s", changes)
 	}
 }
 

@@ -74,14 +74,14 @@ func TestConsole_editsAndRevertsGroupMappings(t *testing.T) {
 	outdated := e.submitAsOwner("/rules/review", withFormValues(draft, "do", "apply", "losing", "2"))
 	wantPage(outdated, http.StatusConflict, "Groups or mappings have changed since your last preview. Previously, 2 people gained")
 	if strings.Contains(teams(), "Süd") {
-		t.Fatal("rules that nobody reviewed are in force")
+		t.Fatal("mappings were applied without a review")
 	}
 	draft = hiddenFields(outdated.body)
 	wantPage(e.submitAsOwner("/rules/review", withFormValues(draft, "do", "edit")), http.StatusBadRequest, "does not support this action")
 	wantPage(e.submitAsOwner("/rules", withFormValues(draft, "do", "edit")), http.StatusOK, name, "Sales")
 	wantPage(e.submitAsOwner("/rules/review", withFormValues(draft, "do", "apply", "losing", "1")), http.StatusOK, "Previous versions")
 	if !strings.Contains(teams(), "Süd") {
-		t.Fatalf("reviewed rules are not in force: %s", teams())
+		t.Fatalf("the reviewed mappings were not applied: %s", teams())
 	}
 
 	defaultRoleReview := e.submitAsOwner("/rules", url.Values{"do": {"review"}, "mode": {"manual"}, "manual.default_role": {"administrator"}})
@@ -92,7 +92,7 @@ func TestConsole_editsAndRevertsGroupMappings(t *testing.T) {
 	wantPage(before, http.StatusOK, "Enter 1 ")
 	wantPage(e.submitAsOwner("/rules/review", withFormValues(hiddenFields(before.body), "do", "apply", "losing", "1")), http.StatusOK, "Previous versions")
 	if strings.Contains(teams(), "Süd") || !strings.Contains(teams(), "Sales") {
-		t.Errorf("the rules before are not back: %s", teams())
+		t.Errorf("the previous mappings were not restored: %s", teams())
 	}
 }
 
@@ -166,6 +166,6 @@ func TestConsole_mappingsPageStaysSmallWithManyGroups(t *testing.T) {
 		"do": {"review"}, "mode": {"manual"}, "manual.teams.group": {long + "0999"}, "manual.teams.team": {long + "team 0099"}, "manual.teams.role": {"member"},
 	})
 	if review.status != http.StatusOK || len(review.body) > 100_000 || !strings.Contains(review.body, "Changes") {
-		t.Errorf("the last group is typed: %d with %d bytes", review.status, len(review.body))
+		t.Errorf("mapping the last group: status %d with %d bytes", review.status, len(review.body))
 	}
 }

@@ -49,22 +49,22 @@ func TestConsole_testSignInReportsResultWithoutWriting(t *testing.T) {
 		b.StopAt = func(u *url.URL) bool { return strings.HasPrefix(other.Issuer(), u.Scheme+"://"+u.Host) }
 		started := w.do(b, http.MethodPost, page, url.Values{"do": {"test"}})
 		if started.status != http.StatusSeeOther {
-			t.Fatalf("the test does not begin: %d\n%s", started.status, started.body)
+			t.Fatalf("the test sign-in did not start: %d\n%s", started.status, started.body)
 		}
 		callback := w.authenticateAtIdP(b, started.header.Get("Location"), email)
 		x.addProvisionedUser("new-"+email[:3], "new-"+email) // an unrelated write during the test sign-in
 		before := w.ledgerSeq()
 		if stranger := w.get(w.browser(), callback); strings.Contains(stranger.body, email) {
-			t.Errorf("another browser sees the test of %s", email)
+			t.Errorf("another browser can see the test sign-in of %s", email)
 		}
 		if got := w.get(b, callback); !strings.Contains(got.body, wantText) || !strings.Contains(got.body, "new-"+email[:3]) || strings.Contains(got.body, "new secret") {
 			t.Errorf("%s: %d\n%s", email, got.status, got.body)
 		}
 		if after := w.ledgerSeq(); after != before {
-			t.Errorf("the test of %s wrote %d commands", email, after-before)
+			t.Errorf("the test sign-in of %s wrote %d commands", email, after-before)
 		}
 		if status, _ := w.session(b); status != http.StatusOK {
-			t.Errorf("after the test the owner's session answers %d", status)
+			t.Errorf("the owner's session after the test sign-in: status %d, want 200", status)
 		}
 	}
 }
@@ -97,7 +97,7 @@ func TestConsole_managesDirectorySync(t *testing.T) {
 	}
 	list := o.do(adminRequest{method: "GET", path: "/console/acme/directory-sync", session: e.owner}).body
 	if strings.Contains(list, token) || !strings.Contains(list, "…"+token[len(token)-4:]) {
-		t.Errorf("the list shows\n%s", list)
+		t.Errorf("the list must show only the last four characters of the token\n%s", list)
 	}
 	for _, c := range []struct{ do, wantText string }{{"pause", `value="resume"`}, {"resume", `value="pause"`}} {
 		if got := send("/directory-sync", url.Values{"do": {c.do}}); !strings.Contains(got.body, c.wantText) {
@@ -124,15 +124,15 @@ func TestConsole_showsBreakGlassReadiness(t *testing.T) {
 	const unready = "sign-in not set up yet"
 	e.propose(&command.PutRecovery{Email: "help@acme.example", Handle: "help", Hashes: []directory.Hash{{1}}})
 	if page := getPage("/sign-in"); !strings.Contains(page, ">ready") || strings.Contains(page, unready) {
-		t.Errorf("an address with a passkey is not ready\n%s", page)
+		t.Errorf("an address with recovery codes is not shown as ready\n%s", page)
 	}
 	o.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: e.path, body: `{"sign_in":{"require_sso":true}}`})
 	got := o.do(adminRequest{method: "POST", path: "/console/acme/sign-in", session: e.breakGlass, site: "same-origin", contentType: "application/x-www-form-urlencoded", body: "do=stop-requiring"})
 	if got.status != http.StatusOK || o.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path})["sign_in"].(map[string]any)["require_sso"] != false {
-		t.Errorf("an emergency address does not let people in without the provider: %d\n%s", got.status, got.body)
+		t.Errorf("a break-glass session could not turn off the SSO requirement: %d\n%s", got.status, got.body)
 	}
 	o.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: e.path, body: `{"break_glass":["new@acme.example"]}`})
 	if page := getPage("/sign-in"); strings.Contains(page, ">ready") || !strings.Contains(page, unready) {
-		t.Errorf("an address that has set up nothing is ready\n%s", page)
+		t.Errorf("an address without credentials is shown as ready\n%s", page)
 	}
 }

@@ -88,7 +88,7 @@ func TestConsole_enforcesPermissions(t *testing.T) {
 					t.Errorf("%s sends %q to %s from another site: %d, want 403", who.role, do, address, got.status)
 				}
 				if form.site = "same-origin"; want == http.StatusForbidden && o.do(form).status != want {
-					t.Errorf("%s does %q at %s", who.role, do, address)
+					t.Errorf("%s must not be able to submit %q at %s", who.role, do, address)
 				}
 			}
 		}
@@ -184,7 +184,7 @@ func TestConsole_translatesErrorsIntoGerman(t *testing.T) {
 		})
 		_, alert, _ := strings.Cut(html.UnescapeString(got.body), `role="alert"`)
 		if alert, _, _ = strings.Cut(alert, "</p>"); !strings.Contains(alert, c.wantText) {
-			t.Errorf("%s: %d says %q, not %q", c.path, got.status, alert, c.wantText)
+			t.Errorf("%s: status %d with alert %q, want %q", c.path, got.status, alert, c.wantText)
 		}
 	}
 }
@@ -231,6 +231,6 @@ func TestConsole_keepsFormInputAfterSessionEnds(t *testing.T) {
 		}
 	}
 	if got := e.submitAsOwner("/people", form); got.status != http.StatusOK || !strings.Contains(got.body, "bob@acme.example") {
-		t.Errorf("sent again: %d\n%s", got.status, got.body)
+		t.Errorf("resubmitted form: %d\n%s", got.status, got.body)
 	}
 }

@@ -20,7 +20,7 @@ func TestConsole_restartsWebhookStoppedByReceiver(t *testing.T) {
 				return w
 			}
 		}
-		t.Fatal("the webhook is gone")
+		t.Fatal("webhook not found")
 		return nil
 	}
 	w := webhook()
@@ -33,13 +33,13 @@ func TestConsole_restartsWebhookStoppedByReceiver(t *testing.T) {
 		}
 	}
 	if strings.Contains(page, "Skip this event") {
-		t.Error("the page offers to pass over an event, which would not start it")
+		t.Error("the page offers to skip an event, which would not restart the webhook")
 	}
 	if overview := e.openPage("").body; !strings.Contains(overview, "A webhook is failing.") {
-		t.Error("the overview does not tell of it")
+		t.Error("the overview does not mention the failing webhook")
 	}
 	e.submitAsOwner("/webhooks/"+id, url.Values{"do": {"start"}})
 	if w := webhook(); w.Paused || w.Gone != 0 {
-		t.Errorf("started again it is %+v", w)
+		t.Errorf("webhook after the restart = %+v", w)
 	}
 }

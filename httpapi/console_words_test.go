@@ -36,7 +36,7 @@ func TestConsole_showsHelpfulMessages(t *testing.T) {
 		}
 		for _, text := range c.wantTexts {
 			if !strings.Contains(html.UnescapeString(got.body), text) {
-				t.Errorf("%.60s does not say %q\n%s", c.path, text, got.body)
+				t.Errorf("%.60s does not contain %q\n%s", c.path, text, got.body)
 			}
 		}
 	}
@@ -69,7 +69,7 @@ func TestConsole_reloadDoesNotCreateSecondSecret(t *testing.T) {
 		keys int
 	}{{"shown only once", 1}, {"was already created", 1}, {"shown only once", 2}} {
 		if got := e.submitAsOwner("/keys", form); got.status != http.StatusOK || !strings.Contains(got.body, want.text) || keys() != want.keys {
-			t.Errorf("sent the %d. time: %d and %d keys\n%s", i+1, got.status, keys(), got.body)
+			t.Errorf("submission %d: status %d and %d API keys\n%s", i+1, got.status, keys(), got.body)
 		}
 	}
 }
@@ -110,7 +110,7 @@ func TestConsole_showsExpiryDateAsEntered(t *testing.T) {
 		created := e.submitAsOwner(c.path, c.form)
 		listPage := o.do(adminRequest{method: "GET", path: "/console/acme" + c.path, session: e.owner})
 		if want := day.Format("Jan 2, 2006"); !strings.Contains(created.body+listPage.body, want) {
-			t.Errorf("%s does not say %s: %d, %d\n%s", c.path, want, created.status, listPage.status, listPage.body)
+			t.Errorf("%s does not contain %s: %d, %d\n%s", c.path, want, created.status, listPage.status, listPage.body)
 		}
 	}
 }

@@ -51,23 +51,23 @@ func TestForms_saveOnlyEditedFields(t *testing.T) {
 			t.Errorf("%s, %s: unedited: %d\n%s", x.page, x.field, got.status, got.body)
 		}
 		if after := fetch(x); !reflect.DeepEqual(after, before) {
-			t.Errorf("%s: an unedited form changes\n%v to\n%v", x.page, before, after)
+			t.Errorf("%s: submitting an unedited form changed\n%v to\n%v", x.page, before, after)
 		}
 
 		o.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: x.path, body: x.unrelatedPatch})
 		changed := fetch(x)
 		if got := e.submitAsOwner(x.page, withFormValues(form, x.field, x.input)); got.status != http.StatusOK {
-			t.Errorf("%s, %s: others changed another field: %d\n%s", x.page, x.field, got.status, got.body)
+			t.Errorf("%s, %s: after a concurrent change to another field: %d\n%s", x.page, x.field, got.status, got.body)
 		}
 		var others map[string]any
 		_ = json.Unmarshal([]byte(x.unrelatedPatch), &others)
 		for name := range others {
 			if after := fetch(x); !reflect.DeepEqual(after[name], changed[name]) && !strings.HasPrefix(x.field, name+".") {
-				t.Errorf("%s: %s was %v and is %v", x.page, name, changed[name], after[name])
+				t.Errorf("%s: %s changed from %v to %v", x.page, name, changed[name], after[name])
 			}
 		}
 		if text, _ := json.Marshal(fetch(x)); !strings.Contains(string(text), x.input) {
-			t.Errorf("%s: no %s in %s", x.page, x.input, text)
+			t.Errorf("%s: %s not found in %s", x.page, x.input, text)
 		}
 
 		form = withFormValues(defaultFormValues(t, e.openPage(x.page), x.action, x.hiddenFields...), x.field, "")
@@ -78,13 +78,13 @@ func TestForms_saveOnlyEditedFields(t *testing.T) {
 		}
 		got := e.submitAsOwner(x.page, form)
 		if got.status != http.StatusConflict || !strings.Contains(got.body, "changed this to “") {
-			t.Errorf("%s, %s: both changed it: %d\n%s", x.page, x.field, got.status, got.body)
+			t.Errorf("%s, %s: after a concurrent change to the same field: %d\n%s", x.page, x.field, got.status, got.body)
 			continue
 		}
 		if redisplayed := defaultFormValues(t, got, x.action, x.hiddenFields...); redisplayed.Get(x.field) != form.Get(x.field) {
-			t.Errorf("%s, %s: %q comes back for %q", x.page, x.field, redisplayed.Get(x.field), form.Get(x.field))
+			t.Errorf("%s, %s: the redisplayed form has %q, want %q", x.page, x.field, redisplayed.Get(x.field), form.Get(x.field))
 		} else if retry := e.submitAsOwner(x.page, redisplayed); retry.status != http.StatusOK && x.field != "break_glass" {
-			t.Errorf("%s, %s: sent again: %d\n%s", x.page, x.field, retry.status, retry.body)
+			t.Errorf("%s, %s: resubmitting the form: %d\n%s", x.page, x.field, retry.status, retry.body)
 		}
 	}
 }
@@ -103,11 +103,11 @@ func TestForms_keepInputAfterError(t *testing.T) {
 	}
 	for _, text := range []string{`<a href="#until">`, `aria-invalid="true"`, `aria-describedby="fault-1"`, `autofocus`, `<span class="fault" id="fault-1">`} {
 		if strings.Count(got.body, text) != 1 {
-			t.Errorf("%q is there %d times\n%s", text, strings.Count(got.body, text), got.body)
+			t.Errorf("%q appears %d times, want once\n%s", text, strings.Count(got.body, text), got.body)
 		}
 	}
 	if other := defaultFormValues(t, got, "create"); other.Get("expires_at") != "" || other.Get("name") != "" {
-		t.Errorf("another form of the page has %v", other)
+		t.Errorf("another form on the page was filled with %v", other)
 	}
 }
 
@@ -143,12 +143,12 @@ func TestMappingsForm_detectsConcurrentEdits(t *testing.T) {
 		t.Fatalf("the second tab: %d\n%s", got.status, got.body)
 	}
 	if got := apply(old); got.status != http.StatusConflict || strings.Contains(activeMappings(), "Support") {
-		t.Fatalf("an older review: %d\n%s", got.status, got.body)
+		t.Fatalf("applying an outdated review: %d\n%s", got.status, got.body)
 	}
 	merged := defaultFormValues(t, got, "review")
 	merged.Set("guard.people", "50")
 	if got := apply(e.submitAsOwner("/rules", merged)); got.status != http.StatusOK || !strings.Contains(activeMappings(), "Sales") || !strings.Contains(activeMappings(), "Support") {
-		t.Errorf("both together: %d, in force is %s", got.status, activeMappings())
+		t.Errorf("applying the merged mappings: %d, active mappings are %s", got.status, activeMappings())
 	}
 	var mappings map[string]any
 	_ = json.Unmarshal([]byte(activeMappings()), &mappings)
@@ -158,7 +158,7 @@ func TestMappingsForm_detectsConcurrentEdits(t *testing.T) {
 	mappings["version"] = 1
 	body, _ := json.Marshal(mappings)
 	if got := o.do(adminRequest{method: "PUT", path: e.path + "/access", body: string(body)}); got.status != http.StatusPreconditionFailed {
-		t.Errorf("another version over the API: %d\n%s", got.status, got.body)
+		t.Errorf("API request with an outdated version: %d\n%s", got.status, got.body)
 	}
 }
 
@@ -174,7 +174,7 @@ func TestSettingsForm_savesAllFieldsAfterConfirmation(t *testing.T) {
 	back.Del("do")
 	back.Set("back", "save")
 	if got := defaultFormValues(t, e.submitAsOwner("/settings", back), "save"); got.Get("name") != "Acme & Co" || got.Get("scim_principal") != "Entra" || len(got["sign_in.require_sso"]) != 2 {
-		t.Errorf("back from the question the form has %v", got)
+		t.Errorf("after going back from the confirmation page, the form has %v", got)
 	}
 	if got := e.submitAsOwner("/settings", defaultFormValues(t, confirmation, "save")); got.status != http.StatusOK {
 		t.Errorf("%d\n%s", got.status, got.body)
@@ -182,7 +182,7 @@ func TestSettingsForm_savesAllFieldsAfterConfirmation(t *testing.T) {
 	saved := o.do(adminRequest{method: "GET", path: e.path}).body
 	for _, text := range []string{`"require_sso":true`, "new@acme.example", "Entra", `Acme \u0026 Co`} {
 		if !strings.Contains(saved, text) {
-			t.Errorf("no %s in %s", text, saved)
+			t.Errorf("%s not found in %s", text, saved)
 		}
 	}
 }

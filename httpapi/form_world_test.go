@@ -46,7 +46,7 @@ func defaultFormValues(t *testing.T, page reply, action string, hiddenFields ...
 			return values
 		}
 	}
-	t.Fatalf("no form does %q %v in\n%s", action, hiddenFields, page.body)
+	t.Fatalf("no form with action %q and hidden fields %v in\n%s", action, hiddenFields, page.body)
 	return nil
 }
 

@@ -81,13 +81,13 @@ func (a *server) authenticateToken(c *gin.Context, token string) (api.Caller, er
 	}
 	caller, err := a.Console.CallerByKey(c.Request.Context(), token, c.ClientIP())
 	if directory.KindOf(err) == directory.KindUnauthenticated {
-		err = directory.Errorf(directory.KindUnauthenticated, "", "this is not the operator's token of region %s, and no key that is good there", a.Region.ID)
+		err = directory.Errorf(directory.KindUnauthenticated, "", "the token is not a valid operator token or API key for region %s", a.Region.ID)
 	}
 	return caller, err
 }
 
 func missingTokenError() error {
-	return directory.Errorf(directory.KindUnauthenticated, "", "the operator's token is required, or a key: Authorization: Bearer …")
+	return directory.Errorf(directory.KindUnauthenticated, "", "an operator token or API key is required; send it as Authorization: Bearer <token>")
 }
 
 // checkCSRF protects against cross-site request forgery. A write request that is authenticated by a cookie must come
@@ -97,10 +97,10 @@ func (a *server) checkCSRF(r *http.Request) error {
 		return nil
 	}
 	if !a.isSameOrigin(r) {
-		return directory.Errorf(directory.KindForbidden, "", "the request did not come from one of our own pages")
+		return directory.Errorf(directory.KindForbidden, "", "cross-origin requests are not allowed")
 	}
 	if mediaType, _, err := mime.ParseMediaType(r.Header.Get("Content-Type")); err != nil || mediaType != "application/json" {
-		return &openapi.StatusError{Status: http.StatusUnsupportedMediaType, Detail: "with a session, a request that changes something has Content-Type: application/json"}
+		return &openapi.StatusError{Status: http.StatusUnsupportedMediaType, Detail: "write requests that use a session cookie must have Content-Type: application/json"}
 	}
 	return nil
 }

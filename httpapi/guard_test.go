@@ -157,7 +157,7 @@ func TestAuthz_everyRouteRejectsUnauthorizedCallers(t *testing.T) {
 			defer o.expectUnchanged(theirs)()
 			orgScoped := strings.Contains(r.Path, "/organizations/:id")
 			if api.Owner.AtLeast(r.MinAuthority) && !orgScoped {
-				t.Fatal("owners may use a route that is not about their organization")
+				t.Fatal("the route is open to owners but is not scoped to an organization")
 			}
 			wantStatus := func(session string, e *orgFixture, want int) {
 				t.Helper()
@@ -183,8 +183,8 @@ func TestAuthz_everyRouteRejectsUnauthorizedCallers(t *testing.T) {
 				wantStatus(theirs.breakGlass, theirs, http.StatusOK)
 			}
 			for name, a := range map[string]adminRequest{
-				"wrong token beside the session": {token: "Bearer wrong", session: theirs.owner},
-				"nobody":                         {token: "-"},
+				"wrong token with a valid session": {token: "Bearer wrong", session: theirs.owner},
+				"no credentials":                   {token: "-"},
 			} {
 				a.method, a.path, a.body = r.Method, theirs.expandPath(r.Path), bodyFor(r)
 				if got := o.do(a); got.status != http.StatusUnauthorized {
@@ -210,12 +210,12 @@ func TestAuthz_rejectsCrossSiteRequests(t *testing.T) {
 				adminRequest
 				want int
 			}{
-				"another site":     {adminRequest{site: "cross-site"}, http.StatusForbidden},
-				"a sibling":        {adminRequest{site: "same-site"}, http.StatusForbidden},
-				"another origin":   {adminRequest{origin: "https://evil.example"}, http.StatusForbidden},
-				"no origin at all": {adminRequest{origin: "null"}, http.StatusForbidden},
-				"a form":           {adminRequest{site: "same-origin", contentType: "application/x-www-form-urlencoded"}, http.StatusUnsupportedMediaType},
-				"plain text":       {adminRequest{origin: "https://us.example.com", contentType: "text/plain"}, http.StatusUnsupportedMediaType},
+				"another site":   {adminRequest{site: "cross-site"}, http.StatusForbidden},
+				"sibling site":   {adminRequest{site: "same-site"}, http.StatusForbidden},
+				"another origin": {adminRequest{origin: "https://evil.example"}, http.StatusForbidden},
+				"null origin":    {adminRequest{origin: "null"}, http.StatusForbidden},
+				"a form":         {adminRequest{site: "same-origin", contentType: "application/x-www-form-urlencoded"}, http.StatusUnsupportedMediaType},
+				"plain text":     {adminRequest{origin: "https://us.example.com", contentType: "text/plain"}, http.StatusUnsupportedMediaType},
 			} {
 				test.method, test.path, test.session, test.body = r.Method, e.expandPath(r.Path), e.owner, bodyFor(r)
 				if got := o.do(test.adminRequest); got.status != test.want {
@@ -329,7 +329,7 @@ func TestAuthz_restrictsOrganizationFields(t *testing.T) {
 	}
 	for field := range doc.Components.Schemas["OrganizationChange"].Properties {
 		if ownerFields[field] == "" && operatorFields[field] == "" {
-			t.Errorf("say here who may change %s", field)
+			t.Errorf("field %s is not covered; add it to ownerFields or operatorFields", field)
 		}
 	}
 	for field, value := range operatorFields {
@@ -350,7 +350,7 @@ func TestAuthz_restrictsOrganizationFields(t *testing.T) {
 		}
 	}
 	if got := o.do(adminRequest{method: "GET", path: e.path, session: e.breakGlass}); got.status != http.StatusUnauthorized {
-		t.Errorf("an address that was taken off the list: status %d", got.status)
+		t.Errorf("session of a removed break-glass address: status %d, want 401", got.status)
 	}
 	got := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path, session: e.owner})
 	if got["name"] != "Acme 2" || !sameJSON(got["sign_in"], map[string]any{"session_lifetime": 43200, "session_idle": 600, "require_sso": false}) {
@@ -358,6 +358,6 @@ func TestAuthz_restrictsOrganizationFields(t *testing.T) {
 	}
 	o.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: e.path, body: `{"root":{"email":"new@acme.example"}}`})
 	if got := o.do(adminRequest{method: "GET", path: e.path, session: e.owner}); got.status != http.StatusUnauthorized {
-		t.Fatalf("the former root user is answered %d", got.status)
+		t.Fatalf("session of the former root user: status %d, want 401", got.status)
 	}
 }

@@ -41,7 +41,7 @@ func TestConsole_revokingKeyAsksAboutChildKeys(t *testing.T) {
 		// keys.
 		page := e.submitAsOwner("/keys", url.Values{"do": {"revoke"}, "id": {id}, "name": {"First"}, "sure": {"true"}})
 		if !strings.Contains(page.body, "First") || !strings.Contains(page.body, "Offspring") || !strings.Contains(page.body, `value="`+button+`"`) {
-			t.Fatalf("the question is\n%s", page.body)
+			t.Fatalf("unexpected confirmation page:\n%s", page.body)
 		}
 		e.submitAsOwner("/keys", url.Values{"do": {button}, "id": {id}, "sure": {"true"}})
 		o.wantProblem(adminRequest{method: "DELETE", path: e.path + "/keys/" + id}, http.StatusNotFound, "")

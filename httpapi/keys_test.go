@@ -58,12 +58,12 @@ func TestConsoleLink_worksOnce(t *testing.T) {
 		}
 	}
 	if got := o.do(adminRequest{method: "POST", path: path, token: "-", site: "cross-site", contentType: formContentType}); got.status != http.StatusForbidden {
-		t.Fatalf("another site opens it: %d", got.status)
+		t.Fatalf("cross-site POST: status %d, want 403", got.status)
 	}
 	cookie := o.followLink("POST", path, "/region")
 	for _, method := range []string{"GET", "POST"} {
 		if got := o.do(adminRequest{method: method, path: path, token: "-", site: "same-origin"}); got.status != http.StatusNotFound || got.header.Get("Set-Cookie") != "" {
-			t.Errorf("%s once more: %d", method, got.status)
+			t.Errorf("%s of a used link: status %d, want 404", method, got.status)
 		}
 	}
 	organization := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: organizationsPath, body: `{"slug":"acme","name":"Acme"}`, linkCookie: cookie, site: "same-origin"})
@@ -111,7 +111,7 @@ func TestConsoleLink_concurrentRequestsUseItOnce(t *testing.T) {
 	count := 0
 	entered.Range(func(any, any) bool { count++; return true })
 	if count != 1 {
-		t.Errorf("%d browsers were opened", count)
+		t.Errorf("%d browsers were signed in, want 1", count)
 	}
 }
 
@@ -123,7 +123,7 @@ func TestAPIKeys_enforcePermissionsAndScope(t *testing.T) {
 		t.Helper()
 		created := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: path, body: body})
 		if text := created["key"].(string); !strings.HasPrefix(text, "dom_us_key_") || !strings.HasSuffix(text, created["hint"].(string)) {
-			t.Errorf("made %v", created)
+			t.Errorf("created key = %v", created)
 		}
 		return created["id"].(string), "Bearer " + created["key"].(string)
 	}
@@ -179,7 +179,7 @@ func TestAPIKeys_enforcePermissionsAndScope(t *testing.T) {
 		t.Errorf("keys %v", list)
 	}
 	if strings.Contains(o.logs.String(), "dom_us_key_") {
-		t.Error("a key is in the log")
+		t.Error("an API key appears in the logs")
 	}
 }
 
@@ -232,7 +232,7 @@ func TestAPIKeys_everyRouteRequiresItsPermission(t *testing.T) {
 	}
 	permissions := doc.Components.Schemas["NewRegionKey"].Properties["rights"].Items.Enum
 	if len(permissions) < 15 {
-		t.Fatalf("rights %v", permissions)
+		t.Fatalf("too few permissions: %v", permissions)
 	}
 	paramPattern := regexp.MustCompile(`:[a-z]+`) // path parameters are replaced with an ID that does not exist
 	for _, permission := range permissions {
@@ -247,7 +247,7 @@ func TestAPIKeys_everyRouteRequiresItsPermission(t *testing.T) {
 			covers := routeSubject == subject || subject == "region" && (routeSubject == "backups" || routeSubject == "nodes")
 			allowed := covers && (granted == "write" || required == "read") || permission == "people:write" && routeSubject == "sessions"
 			if allowed == strings.Contains(got.body, "this key has not the right") {
-				t.Errorf("%s, %s %s, which wants %s: status %d: %s", permission, r.Method, r.Path, r.Scope, got.status, got.body)
+				t.Errorf("key with %s, %s %s (requires %s): status %d: %s", permission, r.Method, r.Path, r.Scope, got.status, got.body)
 			}
 		}
 	}
@@ -279,7 +279,7 @@ func TestSetupLinks_allowOnlyListedSteps(t *testing.T) {
 	cookie := o.followLink("GET", path, "/console/acme/sign-in")
 	o.followLink("GET", path, "/console/acme/sign-in") // a setup link can be used repeatedly
 	if findLinkInList()["opened_at"] == nil {
-		t.Error("it was not opened")
+		t.Error("opened_at is not set after the link was opened")
 	}
 	doAsGuest := func(method, path, body string, want int) map[string]any {
 		t.Helper()
@@ -288,12 +288,12 @@ func TestSetupLinks_allowOnlyListedSteps(t *testing.T) {
 	registration := `"issuer":"` + admintest.NewIssuer(t).URL + `","client_id":"guest","client_secret":"hush","domains":["acme.example"]`
 	request := doAsGuest("POST", e.path+"/connection-requests", `{`+registration+`}`, http.StatusCreated)
 	if addresses := request["break_glass"].([]any); len(addresses) != 1 || addresses[0] != "help@acme.example" {
-		t.Errorf("the request takes the organization's break-glass addresses: %v", addresses)
+		t.Errorf("the request did not inherit the organization's break-glass addresses: %v", addresses)
 	}
 	doAsGuest("PUT", e.path+"/connection-requests/"+request["id"].(string), `{`+registration+`,"directory_sync":true}`, http.StatusOK)
 	problem := doAsGuest("PUT", e.path+"/connection-requests/"+request["id"].(string), `{`+registration+`,"break_glass":["me@acme.example"]}`, http.StatusForbidden)
 	if problem["field"] != "break_glass" || !strings.Contains(problem["detail"].(string), "owner") {
-		t.Errorf("refusal %v", problem)
+		t.Errorf("problem = %v", problem)
 	}
 	doAsGuest("POST", e.path+"/connection-requests/"+request["id"].(string)+"/submit", `{}`, http.StatusOK)
 	doAsGuest("POST", e.path+"/connection-requests/"+request["id"].(string)+"/withdraw", `{}`, http.StatusForbidden)
@@ -356,6 +356,6 @@ func TestSetupLinks_doNotReplaceExistingSession(t *testing.T) {
 		}
 	}
 	if got := o.do(adminRequest{method: "GET", path: "/console", linkCookie: cookie, session: mine.owner, noRedirect: true}); got.header.Get("Location") != "/console/mine" {
-		t.Errorf("/console leads to %q", got.header.Get("Location"))
+		t.Errorf("/console redirects to %q", got.header.Get("Location"))
 	}
 }

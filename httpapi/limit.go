@@ -21,7 +21,7 @@ func rateLimitError(wait time.Duration, detail string) error {
 func (a *server) withThrottle(t *limit.Throttle, next handler) handler {
 	return func(c *gin.Context) error {
 		if wait := a.Limiter.Charge(c.ClientIP(), t); wait > 0 {
-			return rateLimitError(wait, "too many attempts came from your network; wait a little and try again")
+			return rateLimitError(wait, "too many attempts from your network; wait a moment and try again")
 		}
 		return next(c)
 	}
@@ -44,7 +44,7 @@ func (a *server) withOutboundLimit(next openapi.Handler) openapi.Handler {
 // exceeded its limit.
 func (a *server) checkOutboundLimit(organization string) error {
 	if wait := a.Limiter.ChargeOutgoing(organization); wait > 0 {
-		return rateLimitError(wait, "identity providers and DNS are asked only so often; wait a little and try again")
+		return rateLimitError(wait, "too many requests to identity providers or DNS; wait a moment and try again")
 	}
 	return nil
 }

@@ -48,20 +48,20 @@ func TestSCIM_limitsRequestRatePerOrganization(t *testing.T) {
 	}
 	wg.Wait()
 	if took := time.Since(start); took < 900*time.Millisecond {
-		t.Errorf("refused after %v, want a second: a client that does not wait must not spin", took)
+		t.Errorf("rejected after %v, want a delay of one second so that clients that ignore Retry-After do not spin", took)
 	}
 	if got := get("quiet", "/Users"); got.status != http.StatusOK {
-		t.Errorf("the neighbour: %d %s", got.status, got.body)
+		t.Errorf("other organization: %d %s", got.status, got.body)
 	}
 	if got := o.do(adminRequest{method: "GET", path: base["noisy"] + "/Users", token: "Bearer wrong"}); got.status != http.StatusUnauthorized {
-		t.Errorf("an outsider: %d, want 401: limits are told to who may ask", got.status)
+		t.Errorf("invalid token: %d, want 401; only authenticated callers may see rate limits", got.status)
 	}
 	for range 10 { // unauthenticated requests do not count toward the limit
 		o.do(adminRequest{method: "GET", path: base["quiet"] + "/Users", token: "Bearer wrong"})
 	}
 	for range 5 {
 		if got := get("quiet", "/Users"); got.status != http.StatusOK {
-			t.Errorf("the neighbour after outsiders: %d", got.status)
+			t.Errorf("other organization after unauthenticated requests: %d", got.status)
 		}
 	}
 	families, err := o.nodes[0].parts.Registry.Gather()

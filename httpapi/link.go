@@ -25,7 +25,7 @@ func (a *server) getLink(c *gin.Context) error {
 	}
 	return a.render(c, http.StatusOK, ui.Message{
 		Frame: a.frame("Open the console"), Tone: ui.ToneCalm, Heading: "Open the console in this browser",
-		Text:   "This browser will then have the operator’s rights for 12 hours.",
+		Text:   "This browser will have operator permissions for 12 hours.",
 		Advice: "The link works once. If you did not request it, close this page.", Action: "Open the console", Send: c.Request.URL.EscapedPath(),
 	})
 }

@@ -27,7 +27,7 @@ type localSignInPage struct {
 
 var (
 	invitedSignIn    = &localSignInPage{path: pathLocal, title: "Sign in"}
-	breakGlassSignIn = &localSignInPage{path: local.EmergencyPath, title: "Emergency sign-in", emergency: true}
+	breakGlassSignIn = &localSignInPage{path: local.EmergencyPath, title: "Break-glass sign-in", emergency: true}
 )
 
 func (e *localSignInPage) codePath() string { return e.path + "/code" }

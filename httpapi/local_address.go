@@ -15,9 +15,9 @@ const pathAddress = "/account/address"
 // noticesAddress maps the reasons for rejecting a change of the root user's email address to the notices that are
 // shown.
 var noticesAddress = map[local.Reason]string{
-	local.ReasonForm:           "This e-mail address is not supported. It must have one @, a domain, and only ASCII characters.",
-	local.ReasonAddressTaken:   "This address already belongs to somebody in your organization, or is an emergency address. The root account needs its own address.",
-	local.ReasonNoCredentials:  "Add a passkey first. Otherwise you could not sign in again.",
+	local.ReasonForm:           "This email address is not supported. It must have one @, a domain, and only ASCII characters.",
+	local.ReasonAddressTaken:   "This address already belongs to someone in your organization, or is a break-glass address. The root account needs its own address.",
+	local.ReasonNoCredentials:  "Add a passkey first. Without one, you would not be able to sign in again.",
 	local.ReasonTooManyChanges: "The address was already changed three times this week. Wait, or ask the operator of the service to change it.",
 	local.ReasonTooManyEmails:  "We have sent five codes in 15 minutes. Check the spam folder of the new address, or try again later.",
 }
@@ -78,7 +78,7 @@ func (a *server) confirmUndoEmailChange(c *gin.Context) error {
 		return a.renderLocalRefusal(c, err, c.Request.URL.Path, "")
 	}
 	return a.render(c, http.StatusOK, ui.RevertEmailChange{
-		Frame: a.frame("Was this not you?"), Organization: found.Organization, Before: found.Previous, Present: found.Current,
+		Frame: a.frame("Didn’t make this change?"), Organization: found.Organization, Before: found.Previous, Present: found.Current,
 		Action: local.UndoAddressPath + c.Param("token"),
 	})
 }
@@ -94,7 +94,7 @@ func (a *server) undoEmailChange(c *gin.Context) error {
 	}
 	return a.render(c, http.StatusOK, ui.Message{
 		Frame: a.frame("Change undone"), Tone: ui.ToneCalm, Heading: "The change was undone",
-		Text: "The root account of %s has the address %s again. For now, nobody can sign in to it.", Values: []any{found.Organization, found.Previous},
+		Text: "The root account of %s has the address %s again. No one can sign in to it for now.", Values: []any{found.Organization, found.Previous},
 		Advice: "Ask the operator of the service, or another owner of your organization, to send you a new setup link and to check the audit log for other changes.",
 	})
 }

@@ -38,9 +38,9 @@ func TestLocal_changesRootEmailAndUndoesIt(t *testing.T) {
 		t.Fatal(err)
 	}
 	link, stranger := p.extractFromEmail(rootEmail, undoLinkPattern), p.browser()
-	p.wantPage(p.getPage(stranger, link), http.StatusOK, "Was this not you?")
+	p.wantPage(p.getPage(stranger, link), http.StatusOK, "Didn’t make this change?")
 	if p.sessionOf(b) == nil {
-		t.Error("looking changed something")
+		t.Error("a GET of the undo link ended the session")
 	}
 	p.wantPage(p.post(stranger, link, nil, "Sec-Fetch-Site", "cross-site"), http.StatusForbidden, "not accepted")
 	p.wantPage(p.post(stranger, link, nil), http.StatusOK, "was undone")

@@ -105,7 +105,7 @@ func (a *server) addPasskey(c *gin.Context, p local.Caller, formValue func(strin
 func (a *server) removePasskey(c *gin.Context, p local.Caller, formValue func(string) string) error {
 	id, err := base64.RawURLEncoding.DecodeString(formValue("id"))
 	if err != nil {
-		return directory.Errorf(directory.KindInvalid, "id", "this is no passkey")
+		return directory.Errorf(directory.KindInvalid, "id", "invalid passkey ID")
 	}
 	if err := a.Local.RemovePasskey(c.Request.Context(), p, string(id)); err != nil {
 		return err

@@ -14,16 +14,16 @@ import (
 
 const (
 	noticeUnknownAddress      = "Single sign-on is not set up for this address in this region. Check the address, choose another region, or use your organization’s sign-in link."
-	noticeNotHere             = "The application asks for an organization that is not in this region. Choose another region, or sign in with your e-mail address."
-	noticeUnknownOrganization = "We could not find exactly one organization with this name and single sign-on in this region. Check the name, use your e-mail address instead, or choose another region."
+	noticeNotHere             = "The application requested an organization that is not in this region. Choose another region, or sign in with your email address."
+	noticeUnknownOrganization = "This name does not match exactly one organization with single sign-on in this region. Check the name, use your email address instead, or choose another region."
 
 	pageRetrySeconds = "5" // seconds before the browser retries an unavailable page
 
-	noticeRecovery = "Enter an e-mail address and a recovery code. A recovery code has 20 letters and digits in four groups."
-	noticeEmail    = "Enter a valid e-mail address and organization."
-	noticeCode     = "This code is wrong. Check the latest mail, and enter all eight digits. After five attempts a code becomes invalid: start again to get a new one."
+	noticeRecovery = "Enter an email address and a recovery code. A recovery code has 20 letters and digits in four groups."
+	noticeEmail    = "Enter a valid email address and organization."
+	noticeCode     = "This code is incorrect. Check the most recent email and enter all eight digits. After five attempts, the code becomes invalid and you must start over to get a new one."
 	noticePasskey  = "The passkey was not added. Try again, or use another passkey."
-	noticeFull     = "The passkey was not added, because you have reached the maximum number. Remove one first."
+	noticeFull     = "The passkey was not added because you already have the maximum number of passkeys. Remove one first."
 )
 
 // renderLocalRefusal renders the page for a refused local sign-in or credential change. The page shows a fixed text for

@@ -105,7 +105,7 @@ func (a *server) renderEnrollmentResult(c *gin.Context, enrolled local.EnrollRes
 	page := ui.RecoveryCodes{
 		Frame: a.frame("Recovery codes"), Passkey: enrolled.Passkey, Email: enrolled.Email, Codes: collections.Map(enrolled.Recovery, seal.Secret.Reveal),
 		Where: enrolled.RecoveryURL,
-		Link:  next, Action: "I have saved them: sign in",
+		Link:  next, Action: "I have saved them, continue to sign-in",
 	}
 	if a.Local.SupportsPasskeys() {
 		page.Next = local.EnrollmentPath + enrolled.NextToken

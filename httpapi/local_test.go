@@ -37,7 +37,7 @@ func TestLocal_rootSignsInWithPasskey(t *testing.T) {
 		t.Errorf("session %+v", record)
 	}
 	if used := findSetCookie(signedIn, "domicile_passkey"); used == nil || used.MaxAge >= 0 {
-		t.Errorf("the challenge is kept: %v", used)
+		t.Errorf("the challenge cookie was not deleted: %v", used)
 	}
 	p.wantPage(p.getPage(b, "/account"), http.StatusOK, `href="/account/keys"`)
 	if page := p.getPage(b, "/api/v1/session"); page.status != http.StatusOK || !strings.Contains(page.body, rootEmail) {
@@ -75,13 +75,13 @@ func TestAttack55_breakGlassRequiresEmailCode(t *testing.T) {
 		}
 	}
 	if notifications != 2 {
-		t.Errorf("owners are told %d times", notifications)
+		t.Errorf("owners were notified %d times, want 2", notifications)
 	}
 	// Neither the recovery code nor the emailed code can be reused.
 	b = p.browser()
 	p.wantRedirect(p.post(b, "/login/emergency/recovery", url.Values{"email": {breakGlassEmail}, "recovery": {codes[3]}}), "/login/emergency/code")
 	if emails := p.takeEmails(); len(emails) != 0 {
-		t.Errorf("letters %v", emails)
+		t.Errorf("unexpected emails: %v", emails)
 	}
 	p.wantPage(p.post(b, "/login/emergency/code", url.Values{"code": {code}}), http.StatusBadRequest, "code is wrong")
 	p.wantSignedOut(b)
@@ -115,7 +115,7 @@ func TestLocal_invitationWorksWithoutJavaScript(t *testing.T) {
 	}
 	root := p.sendEnrollmentLink(rootEmail)
 	if page := p.getPage(p.browser(), root); strings.Contains(page.body, "Use a code by mail") {
-		t.Errorf("the root user is offered a code alone:\n%s", page.body)
+		t.Errorf("the root user is offered sign-in with only an emailed code:\n%s", page.body)
 	}
 	p.wantPage(p.post(p.browser(), root+"/mail", nil), http.StatusForbidden, "not valid, or no longer valid")
 }
@@ -151,12 +151,12 @@ func TestAttack54_localResponsesAreIdentical(t *testing.T) {
 		first := observe(name, forms[0])
 		for _, form := range forms[1:] {
 			if got := observe(name, form); got != first {
-				t.Errorf("%s %v:\n%s\nand not\n%s", name, form, got, first)
+				t.Errorf("%s %v: got\n%s\nwant\n%s", name, form, got, first)
 			}
 		}
 	}
 	if n := len(p.takeEmails()); n != 2 {
-		t.Errorf("%d letters, want one for each first form", n)
+		t.Errorf("got %d emails, want one for the first form of each path", n)
 	}
 }
 
@@ -176,11 +176,11 @@ func TestAttack55_bruteForce(t *testing.T) {
 		p.wantRedirect(p.post(p.browser(), "/login/local/mail", url.Values{"email": {invitedEmail}, "organization": {"acme"}}), "/login/local/code")
 	}
 	if n := len(p.takeEmails()); n != 4 {
-		t.Errorf("%d letters", n)
+		t.Errorf("got %d emails, want 4", n)
 	}
 	p.wantRedirect(p.post(p.browser(), "/login/local/mail", url.Values{"email": {invitedEmail}, "organization": {"acme"}}), "/login/local/code")
 	if n := len(p.takeEmails()); n != 0 {
-		t.Errorf("%d letters too many", n)
+		t.Errorf("%d emails were sent beyond the limit", n)
 	}
 	p.ledger.Advance(16 * time.Minute)
 	p.wantRedirect(p.post(p.browser(), "/login/local/mail", url.Values{"email": {invitedEmail}, "organization": {"acme"}}), "/login/local/code")
@@ -265,12 +265,12 @@ func TestLocal_enrollmentLinkWorksOnceAndExpires(t *testing.T) {
 		t.Errorf("the sign-in page may run scripts: %q", policy)
 	}
 	if p.do(b, http.MethodHead, p.signInURL(link), nil); p.getPage(b, link).status != http.StatusOK {
-		t.Error("looking used the link up")
+		t.Error("a HEAD request invalidated the link")
 	}
 	codesPage := p.post(b, link+"/codes", nil)
 	p.wantPage(codesPage, http.StatusOK, "Your recovery codes")
 	if len(recoveryCodePattern.FindAllString(codesPage.body, -1)) != 10 || codesPage.header.Get("Cache-Control") != "no-store" {
-		t.Error("no codes, or they may be cached")
+		t.Error("want 10 recovery codes and Cache-Control: no-store")
 	}
 	p.wantPage(p.post(b, link+"/codes", nil), http.StatusNotFound, "no longer valid")
 	p.wantPage(p.getPage(b, link), http.StatusNotFound, "no longer valid")
@@ -311,7 +311,7 @@ func TestLocal_managesPasskeysAndRecoveryCodes(t *testing.T) {
 	page = p.getPage(b, "/account/keys")
 	p.wantPage(page, http.StatusOK, "15 minutes ago")
 	if strings.Contains(page.body, "data-passkey") || strings.Contains(page.body, "/account/keys/codes") {
-		t.Error("a stale sign-in is offered changes")
+		t.Error("the page offers changes although the sign-in is more than 15 minutes old")
 	}
 	p.wantRedirect(p.post(b, "/account/keys/codes", nil), "/account/keys")
 }
@@ -342,7 +342,7 @@ func TestAttack55_removedBreakGlassAddressIsRefused(t *testing.T) {
 	b := p.browser()
 	p.wantPage(p.signInWithPasskey(b, "/login/emergency", key), http.StatusForbidden, "not valid, or no longer valid")
 	if emails := p.takeEmails(); len(emails) != 0 {
-		t.Errorf("letters %v", emails)
+		t.Errorf("unexpected emails: %v", emails)
 	}
 	p.wantSignedOut(b)
 }
@@ -414,7 +414,7 @@ func TestLocal_ownerSendsEnrollmentLinks(t *testing.T) {
 		}
 	}
 	if n := len(p.takeEmails()); n != 2 {
-		t.Errorf("%d letters", n)
+		t.Errorf("got %d emails, want 2", n)
 	}
 	for range 3 {
 		send(b, "acme", invitedEmail)
@@ -426,7 +426,7 @@ func TestLocal_ownerSendsEnrollmentLinks(t *testing.T) {
 		t.Errorf("another organization: %d", status)
 	}
 	if status, _ := send(p.browser(), "acme", invitedEmail); status != http.StatusUnauthorized {
-		t.Errorf("an outsider: %d", status)
+		t.Errorf("without a session: %d", status)
 	}
 	p.takeEmails()
 	breakGlass := p.browser()
@@ -487,19 +487,19 @@ func TestLocal_ownerListsAndDeletesCredentials(t *testing.T) {
 		t.Fatalf("credentials %v", ids)
 	}
 	if status, body := send(invited, http.MethodGet, ""); status != http.StatusForbidden {
-		t.Errorf("somebody who owns nothing: %d %s", status, body)
+		t.Errorf("user who is not an owner: %d %s", status, body)
 	}
 	if status, _ := send(p.browser(), http.MethodDelete, "/"+guestID); status != http.StatusUnauthorized {
-		t.Errorf("an outsider: %d", status)
+		t.Errorf("without a session: %d", status)
 	}
 	if status, body := send(owner, http.MethodDelete, "/"+guestID); status != http.StatusNoContent {
 		t.Fatalf("%d %s", status, body)
 	}
 	if status, _ := send(owner, http.MethodDelete, "/"+guestID); status != http.StatusNotFound {
-		t.Errorf("again: %d", status)
+		t.Errorf("second deletion: %d", status)
 	}
 	if status, _ := send(invited, http.MethodGet, ""); status != http.StatusUnauthorized {
-		t.Errorf("the address's session goes on: %d", status)
+		t.Errorf("the session is still valid after its credentials were deleted: %d", status)
 	}
 	if ids := list(); len(ids) != 2 {
 		t.Errorf("credentials %v", ids)

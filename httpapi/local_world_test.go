@@ -110,7 +110,7 @@ func (p *localEnv) passkeyOptions(page reply) []byte {
 	p.testEnv.t.Helper()
 	match := passkeyOptionsPattern.FindStringSubmatch(page.body)
 	if page.status != http.StatusOK || match == nil {
-		p.testEnv.t.Fatalf("no passkey is asked for: %d\n%s", page.status, page.body)
+		p.testEnv.t.Fatalf("the page has no passkey options: %d\n%s", page.status, page.body)
 	}
 	return []byte(html.UnescapeString(match[1]))
 }
@@ -121,11 +121,11 @@ func (p *localEnv) extractFromEmail(to string, pattern *regexp.Regexp) string {
 	p.testEnv.t.Helper()
 	emails := p.takeEmails()
 	if len(emails) != 1 || emails[0].To != to {
-		p.testEnv.t.Fatalf("letters %v, want one to %s", emails, to)
+		p.testEnv.t.Fatalf("got emails %v, want one to %s", emails, to)
 	}
 	match := pattern.FindStringSubmatch(emails[0].String())
 	if match == nil {
-		p.testEnv.t.Fatalf("not in the letter:\n%s", emails[0].String())
+		p.testEnv.t.Fatalf("the pattern does not match the email:\n%s", emails[0].String())
 	}
 	return match[1]
 }
@@ -204,7 +204,7 @@ func (p *localEnv) wantSignedOut(b *oidctest.Browser) {
 		p.testEnv.t.Errorf("a session is open: %s", session.ID)
 	}
 	if page := p.getPage(b, "/api/v1/session"); page.status != http.StatusUnauthorized {
-		p.testEnv.t.Errorf("the session answers %d", page.status)
+		p.testEnv.t.Errorf("session endpoint: status %d, want 401", page.status)
 	}
 }
 

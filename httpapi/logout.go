@@ -146,12 +146,12 @@ func (a *server) backchannelLogout(c *gin.Context) error {
 	}
 	tokens := c.Request.PostForm["logout_token"]
 	if len(tokens) != 1 {
-		return directory.Errorf(directory.KindInvalid, "", "send one logout_token in a form")
+		return directory.Errorf(directory.KindInvalid, "", "the form must contain exactly one logout_token")
 	}
 	err := a.SignIn.BackchannelLogout(c.Request.Context(), connectionParam(c), tokens[0])
 	if err != nil {
 		return mapLogoutRefusal(c, err, func(oidc.Reason) logoutError {
-			return logoutError{http.StatusBadRequest, codeInvalidRequest, "the logout token was not accepted"}
+			return logoutError{http.StatusBadRequest, codeInvalidRequest, "the logout token is invalid"}
 		})
 	}
 	c.Writer.WriteHeader(http.StatusOK)
@@ -167,7 +167,7 @@ func (a *server) revokeUser(c *gin.Context) error {
 	}
 	token, ok := bearerToken(c.Request)
 	if !ok {
-		return directory.Errorf(directory.KindUnauthenticated, "", "send a token of the identity provider as Authorization: Bearer")
+		return directory.Errorf(directory.KindUnauthenticated, "", "a token from the identity provider is required; send it as Authorization: Bearer <token>")
 	}
 	if err := a.SignIn.RevokeUser(c.Request.Context(), connectionParam(c), token, body); err != nil {
 		return mapLogoutRefusal(c, err, revocationError)
@@ -186,7 +186,7 @@ func (a *server) frontchannelLogout(c *gin.Context) error {
 	origin, err := a.SignIn.FrontchannelLogout(c.Request.Context(), connectionParam(c), c.Request.URL.Query())
 	if err != nil {
 		return mapLogoutRefusal(c, err, func(oidc.Reason) logoutError {
-			return logoutError{http.StatusBadRequest, codeInvalidRequest, "iss and sid are required, and iss must be the connection's"}
+			return logoutError{http.StatusBadRequest, codeInvalidRequest, "iss and sid are required, and iss must match the connection's issuer"}
 		})
 	}
 	h := c.Writer.Header()
@@ -205,7 +205,7 @@ func bodyReadError(err error) error {
 	if _, tooLarge := errors.AsType[*http.MaxBytesError](err); tooLarge {
 		return err
 	}
-	return directory.Errorf(directory.KindInvalid, "", "the body cannot be read")
+	return directory.Errorf(directory.KindInvalid, "", "cannot read the request body")
 }
 
 // logoutError is the response to a failed logout request from an identity provider. Its text is fixed and never
@@ -224,15 +224,15 @@ func (f logoutError) Error() string { return f.code + ": " + f.detail }
 func revocationError(reason oidc.Reason) logoutError {
 	switch reason {
 	case oidc.ReasonRequest:
-		return logoutError{http.StatusBadRequest, codeInvalidRequest, "sub_id must be of the format iss_sub, email or opaque"}
+		return logoutError{http.StatusBadRequest, codeInvalidRequest, "the format of sub_id must be iss_sub, email or opaque"}
 	case oidc.ReasonTokenIssuer, oidc.ReasonTokenAudience:
-		return logoutError{http.StatusForbidden, "insufficient_scope", "the token is for something else"}
+		return logoutError{http.StatusForbidden, "insufficient_scope", "the token has the wrong issuer or audience"}
 	case oidc.ReasonSubjectUnknown:
-		return logoutError{http.StatusNotFound, "not_found", "the connection's organization has no such user"}
+		return logoutError{http.StatusNotFound, "not_found", "user not found in the connection's organization"}
 	case oidc.ReasonSubjectProtected:
 		return logoutError{http.StatusUnprocessableEntity, "unprocessable", "the sessions of this user cannot be revoked"}
 	default:
-		return logoutError{http.StatusUnauthorized, "invalid_token", "the token was not accepted"}
+		return logoutError{http.StatusUnauthorized, "invalid_token", "the token is invalid"}
 	}
 }
 

@@ -59,7 +59,7 @@ func (w *testEnv) wantSignedIn(b *oidctest.Browser, want bool) {
 		w.activeNode.Store(int64(node))
 		status, _ := w.session(b)
 		if (status == http.StatusOK) != want || !want && status != http.StatusUnauthorized {
-			w.t.Errorf("the session answers %d on node %d, want it there: %v", status, node, want)
+			w.t.Errorf("session endpoint returned %d on node %d, want signed in: %v", status, node, want)
 		}
 	}
 	w.activeNode.Store(0)
@@ -105,7 +105,7 @@ func wantJSONError(t *testing.T, a reply, status int, code string) {
 		Description string `json:"error_description"`
 	}
 	if err := json.Unmarshal([]byte(a.body), &body); err != nil || a.status != status || body.Error != code || body.Description == "" {
-		t.Errorf("answered %d %s, want %d %s (%v)", a.status, a.body, status, code, err)
+		t.Errorf("got %d %s, want %d %s (%v)", a.status, a.body, status, code, err)
 	}
 	if a.header.Get("Content-Type") != "application/json" || a.header.Get("Cache-Control") != "no-store" {
 		t.Errorf("headers %v", a.header)
@@ -141,7 +141,7 @@ func TestOIDF_backchannelLogout(t *testing.T) {
 			t.Fatalf("second sign-in %d", done.status)
 		}
 		if sids := acme.providerSIDs(); len(sids) != 2 || sids[0] != sids[1] || sids[0] == "" {
-			t.Fatalf("sessions of the provider %q", sids)
+			t.Fatalf("IdP session IDs = %q, want the same ID twice", sids)
 		}
 		logoutResp := w.do(b, http.MethodPost, "/logout", nil)
 		w.wantSignedIn(b, false)
@@ -193,7 +193,7 @@ func TestOIDF_rpInitiatedLogout(t *testing.T) {
 				t.Fatalf("%d to %s", logoutResp.status, location)
 			}
 			if cookies := w.cookies(b, "domicile_logout"); len(cookies) != 1 || cookies[0].Value != query.Get("state") {
-				t.Errorf("the browser keeps %v", cookies)
+				t.Errorf("logout cookies = %v", cookies)
 			}
 			change(query)
 			location.RawQuery = query.Encode()
@@ -208,7 +208,7 @@ func TestOIDF_rpInitiatedLogout(t *testing.T) {
 			// The session at the identity provider has ended too, so it asks for the password again.
 			authURL, _ := w.startSignIn(b, url.Values{"email": {"alice@acme.example"}})
 			if page, _, err := b.SignIn(t.Context(), authURL, "alice@acme.example", "wrong"); err != nil || page.StatusCode != http.StatusUnauthorized {
-				t.Errorf("the provider answers %v, %v", page, err)
+				t.Errorf("the identity provider returned %v, %v", page, err)
 			}
 		})
 	}
@@ -268,10 +268,10 @@ func TestBackchannelLogout_endsOnlyMatchingSessions(t *testing.T) {
 	w.wantSignedIn(second, false)
 	w.wantSignedIn(bob, true)
 	if a := acme.postLogoutToken(acme.logoutToken("sub-alice", "sid-of-nobody")); a.status != http.StatusOK {
-		t.Errorf("nobody: %d", a.status)
+		t.Errorf("unknown session ID: %d", a.status)
 	}
 	if text := w.logs.String(); strings.Contains(text, "sub-alice") || strings.Contains(text, firstSID) {
-		t.Error("the log names a subject or a session of the provider")
+		t.Error("the logs contain a subject or an IdP session ID")
 	}
 }
 
@@ -285,7 +285,7 @@ func TestBackchannelLogout_appliesTokenOnce(t *testing.T) {
 	}
 	w.activeNode.Store(1)
 	if a := acme.postLogoutToken(token); a.status != http.StatusOK {
-		t.Errorf("again: %d", a.status)
+		t.Errorf("retry: %d", a.status)
 	}
 	w.activeNode.Store(0)
 	b := acme.signInWithNewBrowser("alice@acme.example")
@@ -316,7 +316,7 @@ func TestBackchannelLogout_appliesTokenOnce(t *testing.T) {
 	}
 	// Only the user whose token arrived first is signed out. Requests with the other token must not report success.
 	if left != 1 || counts[http.StatusOK] != 10 || counts[http.StatusBadRequest] != 10 {
-		t.Errorf("of two tokens with one jti %v were answered, and %d sessions are left", counts, left)
+		t.Errorf("two tokens with the same jti: status counts are %v, and %d sessions remain", counts, left)
 	}
 }
 
@@ -333,7 +333,7 @@ func TestBackchannelLogout_rejectsInvalidRequests(t *testing.T) {
 	validToken := acme.logoutToken("sub-alice", "")
 	validBody := url.Values{"logout_token": {validToken}}.Encode()
 	for name, body := range map[string]string{
-		"nothing":        "",
+		"empty body":     "",
 		"two tokens":     validBody + "&" + validBody,
 		"no token":       "logout_token=",
 		"not a JWT":      "logout_token=a.b.c",
@@ -391,7 +391,7 @@ func TestRevocation_endsSessionsOfSubject(t *testing.T) {
 		{"iss_sub", `{"format":"iss_sub","iss":"` + issuer + `","sub":"sub-alice"}`, http.StatusNoContent, true},
 		{"email", `{"format":"email","email":"Alice@acme.example"}`, http.StatusNoContent, true},
 		{"opaque", `{"format":"opaque","id":"sub-alice"}`, http.StatusNoContent, true},
-		{"somebody else", `{"format":"email","email":"bob@acme.example"}`, http.StatusNoContent, false},
+		{"another user", `{"format":"email","email":"bob@acme.example"}`, http.StatusNoContent, false},
 		{"nobody", `{"format":"email","email":"nobody@acme.example"}`, http.StatusNotFound, false},
 		{"root user", `{"format":"email","email":"` + root + `"}`, http.StatusUnprocessableEntity, false},
 		{"unknown format", `{"format":"did","url":"did:x:y"}`, http.StatusBadRequest, false},
@@ -413,7 +413,7 @@ func TestRevocation_endsSessionsOfSubject(t *testing.T) {
 	}
 	w.t = t
 	if text := w.logs.String(); strings.Contains(text, "alice@") || strings.Contains(text, "sub-alice") || strings.Contains(text, root) {
-		t.Error("the log names a person")
+		t.Error("the logs contain personal data")
 	}
 }
 
@@ -461,17 +461,17 @@ func TestRevocation_rejectsInvalidRequests(t *testing.T) {
 // The local session ends even if the identity provider does not support logout or is unreachable. It stays valid if the
 // node is cut off or the request comes from another site.
 func TestLogout_endsLocalSessionIndependentlyOfIdP(t *testing.T) {
-	t.Run("not announced", func(t *testing.T) {
+	t.Run("no end_session_endpoint", func(t *testing.T) {
 		w := newTestEnv(t, false)
 		acme := w.addTenant("acme", "acme.example")
 		acme.addProvisionedUser("sub-alice", "alice@acme.example")
 		acme.configureIdP("", oidctest.EndSessionNotAnnounced)
 		b := acme.signInWithNewBrowser("alice@acme.example")
 		if hints := w.cookies(b, "domicile_hint"); len(hints) != 0 {
-			t.Errorf("the browser keeps %v", hints)
+			t.Errorf("unexpected hint cookies: %v", hints)
 		}
 		if resp := w.do(b, http.MethodPost, "/logout", nil); resp.header.Get("Location") != "/logout" {
-			t.Errorf("leads to %q", resp.header.Get("Location"))
+			t.Errorf("redirected to %q", resp.header.Get("Location"))
 		}
 		w.wantSignedIn(b, false)
 	})
@@ -488,7 +488,7 @@ func TestLogout_endsLocalSessionIndependentlyOfIdP(t *testing.T) {
 	t.Run("no session", func(t *testing.T) {
 		w, _ := newLogoutEnv(t)
 		if resp := w.do(w.browser(), http.MethodPost, "/logout", nil); resp.header.Get("Location") != "/logout" {
-			t.Errorf("leads to %q", resp.header.Get("Location"))
+			t.Errorf("redirected to %q", resp.header.Get("Location"))
 		}
 	})
 	t.Run("cut off", func(t *testing.T) {
@@ -524,11 +524,11 @@ func TestLogout_bindsIDTokenHintToSession(t *testing.T) {
 	second.SetCookies(w.serverURL(), []*http.Cookie{{Name: hint[0].Name, Value: hint[0].Value, Path: "/", Secure: true}})
 	location := mustURL(t, w.do(second, http.MethodPost, "/logout", nil).header.Get("Location"))
 	if location.Query().Has("id_token_hint") || location.Query().Get("client_id") != "client-acme" {
-		t.Errorf("leads to %s", location)
+		t.Errorf("redirected to %s", location)
 	}
 	done := w.do(first, http.MethodPost, "/logout", nil)
 	if !mustURL(t, done.header.Get("Location")).Query().Has("id_token_hint") {
-		t.Errorf("leads to %s", done.header.Get("Location"))
+		t.Errorf("redirected to %s", done.header.Get("Location"))
 	}
 	if left := w.cookies(first, "domicile_"); slices.ContainsFunc(left, func(c *http.Cookie) bool {
 		return strings.Contains(c.Name, "hint") || strings.Contains(c.Name, "session")

@@ -199,7 +199,7 @@ func pathRoot(path string) string {
 func routingError(status int) *httpError {
 	detail := "this page does not exist"
 	if status == http.StatusMethodNotAllowed {
-		detail = "this address does not know the method; Allow lists those that it knows"
+		detail = "this URL does not support the request method; see the Allow header for the supported methods"
 	}
 	return &httpError{status: status, title: http.StatusText(status), detail: detail}
 }

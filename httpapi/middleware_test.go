@@ -117,7 +117,7 @@ func TestMiddleware_recordsLogsAndMetrics(t *testing.T) {
 	o.do(adminRequest{method: "POST", path: organizationsPath, body: `{"slug":"acme","name":"x"}`})
 	logs := o.logs.String()
 	if strings.Contains(logs, "someone") || strings.Contains(logs, operatorToken) {
-		t.Fatalf("a person or a token is in the log:\n%s", logs)
+		t.Fatalf("the logs contain an email address or a token:\n%s", logs)
 	}
 	var last map[string]any
 	for line := range strings.Lines(logs) {
@@ -164,7 +164,7 @@ func TestNew_rejectsMissingDependencies(t *testing.T) {
 			deps := complete
 			removeDep(&deps)
 			if _, err := httpapi.New(deps); err == nil {
-				t.Fatal("it was accepted")
+				t.Fatal("New succeeded, want an error")
 			}
 		})
 	}

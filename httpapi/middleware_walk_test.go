@@ -66,23 +66,23 @@ func TestMiddleware_rendersErrorsForEachProtocol(t *testing.T) {
 		retry    string
 		part     string
 	}{
-		"too slow":         {protocolProblem, wait, 503, "1", `"urn:domicile:problem:unavailable"`},
-		"too slow SCIM":    {protocolSCIM, wait, 503, "1", `"status":"503"`},
-		"too slow page":    {protocolPage, wait, 503, "1", "The answer took too long."},
-		"too large":        {protocolProblem, read, 413, "", "at most 10 bytes"},
-		"too large SCIM":   {protocolSCIM, read, 413, "", "at most 10 bytes"},
-		"too large page":   {protocolPage, read, 413, "", "at most 10 bytes"},
-		"fault":            {protocolProblem, failWith(errors.New("secret-cause")), 500, "", "Internal error"},
-		"fault SCIM":       {protocolSCIM, failWith(errors.New("secret-cause")), 500, "", `"status":"500"`},
-		"fault page":       {protocolPage, failWith(errors.New("secret-cause")), 500, "", "Internal error"},
-		"conflict SCIM":    {protocolSCIM, failWith(directory.Errorf(directory.KindConflict, "", "taken")), 409, "", `"scimType":"uniqueness"`},
-		"engine's own":     {protocolSCIM, failWith(&scim.Error{Status: 501, Detail: "not built"}), 501, "", "not built"},
-		"token SCIM":       {protocolSCIM, failWith(directory.Errorf(directory.KindUnauthenticated, "", "who?")), 401, "", "who?"},
-		"stale":            {protocolProblem, failWith(directory.Errorf(directory.KindStale, "", "old")), 412, "", "old"},
-		"stale SCIM":       {protocolSCIM, failWith(directory.Errorf(directory.KindStale, "", "old")), 503, "1", `"status":"503"`},
-		"forbidden page":   {protocolPage, failWith(directory.Errorf(directory.KindForbidden, "", "<b>no</b>")), 403, "", "&lt;b&gt;"},
-		"wrapped":          {protocolProblem, failWith(errors.Join(errors.New("x"), directory.Errorf(directory.KindNotFound, "", "gone"))), 404, "", "gone"},
-		"panic with a map": {protocolProblem, func(*gin.Context) error { panic(map[string]int{}) }, 500, "", "Internal error"},
+		"too slow":            {protocolProblem, wait, 503, "1", `"urn:domicile:problem:unavailable"`},
+		"too slow SCIM":       {protocolSCIM, wait, 503, "1", `"status":"503"`},
+		"too slow page":       {protocolPage, wait, 503, "1", "The answer took too long."},
+		"too large":           {protocolProblem, read, 413, "", "at most 10 bytes"},
+		"too large SCIM":      {protocolSCIM, read, 413, "", "at most 10 bytes"},
+		"too large page":      {protocolPage, read, 413, "", "at most 10 bytes"},
+		"internal error":      {protocolProblem, failWith(errors.New("secret-cause")), 500, "", "Internal error"},
+		"internal error SCIM": {protocolSCIM, failWith(errors.New("secret-cause")), 500, "", `"status":"500"`},
+		"internal error page": {protocolPage, failWith(errors.New("secret-cause")), 500, "", "Internal error"},
+		"conflict SCIM":       {protocolSCIM, failWith(directory.Errorf(directory.KindConflict, "", "taken")), 409, "", `"scimType":"uniqueness"`},
+		"SCIM service error":  {protocolSCIM, failWith(&scim.Error{Status: 501, Detail: "not built"}), 501, "", "not built"},
+		"token SCIM":          {protocolSCIM, failWith(directory.Errorf(directory.KindUnauthenticated, "", "who?")), 401, "", "who?"},
+		"stale":               {protocolProblem, failWith(directory.Errorf(directory.KindStale, "", "old")), 412, "", "old"},
+		"stale SCIM":          {protocolSCIM, failWith(directory.Errorf(directory.KindStale, "", "old")), 503, "1", `"status":"503"`},
+		"forbidden page":      {protocolPage, failWith(directory.Errorf(directory.KindForbidden, "", "<b>no</b>")), 403, "", "&lt;b&gt;"},
+		"wrapped":             {protocolProblem, failWith(errors.Join(errors.New("x"), directory.Errorf(directory.KindNotFound, "", "gone"))), 404, "", "gone"},
+		"panic with a map":    {protocolProblem, func(*gin.Context) error { panic(map[string]int{}) }, 500, "", "Internal error"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			server := serveOne(t, routeClass{name: "test", protocol: test.protocol, maxBody: 10, timeout: 50 * time.Millisecond}, test.handle)
@@ -94,7 +94,7 @@ func TestMiddleware_rendersErrorsForEachProtocol(t *testing.T) {
 				t.Fatalf("%d, retry after %q\n%s", resp.StatusCode, resp.Header.Get("Retry-After"), body)
 			}
 			if strings.Contains(body, "secret-cause") {
-				t.Fatalf("the cause is shown: %s", body)
+				t.Fatalf("the response reveals the cause: %s", body)
 			}
 			if challenged := resp.Header.Get("WWW-Authenticate") != ""; challenged != (test.status == 401) {
 				t.Fatalf("challenged: %t", challenged)
@@ -110,6 +110,6 @@ func TestMiddleware_abortsPartialResponseOnPanic(t *testing.T) {
 		panic("the other half")
 	})
 	if resp, body, err := post(t, server, ""); err == nil {
-		t.Fatalf("half an answer looks whole: %d %q", resp.StatusCode, body)
+		t.Fatalf("a partial response looks complete: %d %q", resp.StatusCode, body)
 	}
 }

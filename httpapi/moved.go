@@ -18,7 +18,7 @@ import (
 func (a *server) unlessMoved(next handler) handler {
 	return func(c *gin.Context) error {
 		if err := c.Request.ParseForm(); err != nil && c.Request.Method == http.MethodPost {
-			return directory.Errorf(directory.KindInvalid, "", "the form cannot be read, or is too large")
+			return directory.Errorf(directory.KindInvalid, "", "the form data is malformed or too large")
 		}
 		if move, moved := a.Console.FindMoved(c.Request.Context(), requestedOrganization(c)); moved {
 			return a.renderMovedPage(c, move)

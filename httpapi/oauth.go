@@ -87,13 +87,13 @@ func parseOAuthRequest(c *gin.Context) (authserver.Request, error) {
 	c.Writer.Header().Set("Pragma", "no-cache") // RFC 6749 §5.1
 	const form = "application/x-www-form-urlencoded"
 	if media, _, err := mime.ParseMediaType(c.GetHeader("Content-Type")); err != nil || media != form {
-		return authserver.Request{}, directory.Errorf(directory.KindInvalid, "", "send the parameters as %s", form)
+		return authserver.Request{}, directory.Errorf(directory.KindInvalid, "", "the Content-Type must be %s", form)
 	}
 	if err := c.Request.ParseForm(); err != nil {
 		if _, tooLarge := errors.AsType[*http.MaxBytesError](err); tooLarge {
 			return authserver.Request{}, err
 		}
-		return authserver.Request{}, directory.Errorf(directory.KindInvalid, "", "the form cannot be read")
+		return authserver.Request{}, directory.Errorf(directory.KindInvalid, "", "the form data is malformed")
 	}
 	return authserver.Request{Authorization: c.GetHeader("Authorization"), Form: c.Request.PostForm}, nil
 }
@@ -114,7 +114,7 @@ func (a *server) postConsent(c *gin.Context) error {
 		return a.rejectCrossOriginForm(c)
 	}
 	if err := c.Request.ParseForm(); err != nil {
-		return directory.Errorf(directory.KindInvalid, "", "the form cannot be read, or is too large")
+		return directory.Errorf(directory.KindInvalid, "", "the form data is malformed or too large")
 	}
 	values := c.Request.PostForm
 	location, err := a.OAuth.Decide(c.Request.Context(), values)
@@ -156,7 +156,7 @@ func (a *server) handleConsentError(c *gin.Context, err error) error {
 	}
 	return a.render(c, http.StatusBadRequest, ui.Message{
 		Frame: a.frame("Connection failed"), Tone: ui.ToneTrouble, Heading: "The connection failed",
-		Text: ui.ToSentence(authErr.Detail), Advice: "Check that the client’s settings in your identity provider match those here, then start again there.",
+		Text: ui.ToSentence(authErr.Detail), Advice: "Check that the client settings in your identity provider match the settings in the console, then start again from your identity provider.",
 		Reference: c.Writer.Header().Get("X-Request-Id"),
 	})
 }

@@ -115,7 +115,7 @@ func TestOAuth_clientCredentials(t *testing.T) {
 				t.Errorf("a %s token for %s", token.Type(), left)
 			}
 			if status := a.listUsers(config.Client(a.context())); status != http.StatusOK {
-				t.Errorf("SCIM answers %d", status)
+				t.Errorf("SCIM request: status %d", status)
 			}
 		})
 	}
@@ -155,7 +155,7 @@ func TestOAuth_authorizationCode(t *testing.T) {
 	}
 	query := location.Query()
 	if query.Get("state") != "state &<>" || query.Get("iss") != a.server.URL {
-		t.Errorf("answer %s", location)
+		t.Errorf("redirected to %s", location)
 	}
 
 	a.activeNode.Store(1)
@@ -164,20 +164,20 @@ func TestOAuth_authorizationCode(t *testing.T) {
 		t.Fatal(err)
 	}
 	if status := a.listUsers(config.Client(a.context(), token)); status != http.StatusOK {
-		t.Errorf("SCIM answers %d", status)
+		t.Errorf("SCIM request: status %d", status)
 	}
 	a.ledger.Advance(oauth.AccessTokenTTL)
 	old := a.listUsers(oauth2.NewClient(a.context(), oauth2.StaticTokenSource(token)))
 	token.Expiry = time.Now()
 	fresh := config.Client(a.context(), token)
 	if status := a.listUsers(fresh); status != http.StatusOK || old != http.StatusUnauthorized {
-		t.Errorf("after an hour SCIM answers %d, refreshed %d", old, status)
+		t.Errorf("after an hour, SCIM returned %d for the old token and %d for the refreshed one", old, status)
 	}
 	revoked := a.post("/oauth/revoke", url.Values{
 		"token": {token.RefreshToken}, "client_id": {string(a.client)}, "client_secret": {oauthSecret},
 	})
 	if status := a.listUsers(fresh); revoked.status != http.StatusOK || revoked.body != "" || status != http.StatusUnauthorized {
-		t.Errorf("the revocation answers %d %q, SCIM then %d", revoked.status, revoked.body, status)
+		t.Errorf("the revocation returned %d %q, and SCIM then returned %d", revoked.status, revoked.body, status)
 	}
 }
 
@@ -210,26 +210,26 @@ func TestOAuth_tokenErrors(t *testing.T) {
 		status int
 		code   authserver.Code
 	}{
-		"nothing":             {a.post("/oauth/token", nil), http.StatusUnauthorized, authserver.CodeInvalidClient},
-		"wrong secret":        {a.post("/oauth/token", wrong), http.StatusUnauthorized, authserver.CodeInvalidClient},
-		"in the address":      {a.post("/oauth/token?"+good.Encode(), nil), http.StatusUnauthorized, authserver.CodeInvalidClient},
-		"json":                {a.post("/oauth/token", good, "Content-Type", "application/json"), http.StatusBadRequest, authserver.CodeInvalidRequest},
-		"a form of no sense":  {a.post("/oauth/token?%zz", good), http.StatusBadRequest, authserver.CodeInvalidRequest},
-		"oversized":           {a.post("/oauth/token", url.Values{"x": {strings.Repeat("x", 70<<10)}}), http.StatusRequestEntityTooLarge, authserver.CodeInvalidRequest},
-		"a bad code":          {a.post("/oauth/token", url.Values{"grant_type": {"authorization_code"}, "code": {"x"}, "client_id": good["client_id"], "client_secret": good["client_secret"]}), http.StatusBadRequest, authserver.CodeInvalidGrant},
-		"revoke as a nobody":  {a.post("/oauth/revoke", url.Values{"token": {"x"}}), http.StatusUnauthorized, authserver.CodeInvalidClient},
-		"revoke without what": {a.post("/oauth/revoke", good), http.StatusBadRequest, authserver.CodeInvalidRequest},
+		"empty form":             {a.post("/oauth/token", nil), http.StatusUnauthorized, authserver.CodeInvalidClient},
+		"wrong secret":           {a.post("/oauth/token", wrong), http.StatusUnauthorized, authserver.CodeInvalidClient},
+		"credentials in the URL": {a.post("/oauth/token?"+good.Encode(), nil), http.StatusUnauthorized, authserver.CodeInvalidClient},
+		"json":                   {a.post("/oauth/token", good, "Content-Type", "application/json"), http.StatusBadRequest, authserver.CodeInvalidRequest},
+		"malformed query":        {a.post("/oauth/token?%zz", good), http.StatusBadRequest, authserver.CodeInvalidRequest},
+		"oversized":              {a.post("/oauth/token", url.Values{"x": {strings.Repeat("x", 70<<10)}}), http.StatusRequestEntityTooLarge, authserver.CodeInvalidRequest},
+		"a bad code":             {a.post("/oauth/token", url.Values{"grant_type": {"authorization_code"}, "code": {"x"}, "client_id": good["client_id"], "client_secret": good["client_secret"]}), http.StatusBadRequest, authserver.CodeInvalidGrant},
+		"revoke without client":  {a.post("/oauth/revoke", url.Values{"token": {"x"}}), http.StatusUnauthorized, authserver.CodeInvalidClient},
+		"revoke without token":   {a.post("/oauth/revoke", good), http.StatusBadRequest, authserver.CodeInvalidRequest},
 	} {
 		t.Run(name, func(t *testing.T) { wantOAuthError(t, c.resp, c.status, c.code) })
 	}
 	a.ledger.SetUnavailable(true)
 	cut := a.post("/oauth/token", good)
 	if cut.header.Get("Retry-After") == "" {
-		t.Error("a node that is cut off does not say when to come back")
+		t.Error("the response of a node that is cut off has no Retry-After header")
 	}
 	wantOAuthError(t, cut, http.StatusServiceUnavailable, "temporarily_unavailable")
 	if got := a.do(a.browser(), http.MethodGet, "/oauth/token", nil); got.status != http.StatusMethodNotAllowed {
-		t.Errorf("GET answers %d", got.status)
+		t.Errorf("GET: status %d, want 405", got.status)
 	}
 }
 
@@ -243,7 +243,7 @@ func TestOAuth_metadataEndpointsExist(t *testing.T) {
 	}
 	for _, endpoint := range []string{doc.AuthorizationEndpoint, doc.TokenEndpoint, doc.RevocationEndpoint} {
 		if got := a.do(a.browser(), http.MethodPost, endpoint, nil); got.status == http.StatusNotFound || got.status == http.StatusMethodNotAllowed {
-			t.Errorf("%s answers %d", endpoint, got.status)
+			t.Errorf("%s: status %d", endpoint, got.status)
 		}
 	}
 }

@@ -52,20 +52,20 @@ func TestOpenAPI_isBackwardCompatible(t *testing.T) {
 	released, current := releasedContract(t, lastRelease(t)), currentContract(t)
 	if version := release.Version(); !strings.Contains(version, "-dev") {
 		if saved := releasedContract(t, version); !maps.Equal(saved.provided, current.provided) || !maps.Equal(saved.required, current.required) {
-			t.Errorf("the document that was saved for %s is not the present one; save it again", version)
+			t.Errorf("the document that was saved for %s differs from the current one; save it again", version)
 		}
 	}
 	if len(released.provided) < 1000 {
-		t.Errorf("the released document offers only %d things", len(released.provided))
+		t.Errorf("the released document has only %d entries", len(released.provided))
 	}
 	for _, line := range slices.Sorted(maps.Keys(released.provided)) {
 		if !current.provided[line] {
-			t.Errorf("released, and gone or changed: %s", line)
+			t.Errorf("removed or changed since the last release: %s", line)
 		}
 	}
 	for _, line := range slices.Sorted(maps.Keys(current.required)) {
 		if released.provided[current.required[line]] && released.required[line] == "" {
-			t.Errorf("released clients do not send it: %s", line)
+			t.Errorf("newly required, so released clients do not send it: %s", line)
 		}
 	}
 }

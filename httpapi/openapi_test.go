@@ -54,7 +54,7 @@ func TestOpenAPI_isTheRoutes(t *testing.T) {
 			t.Errorf("%s %s is of class %s", r.method, path, r.class.name)
 		}
 		if r.doc != nil && r.doc.IsPublic() != (r.class == classAPI) {
-			t.Errorf("%s %s: the document and the class differ on the token", r.method, path)
+			t.Errorf("%s %s: the document and the route class disagree on whether authentication is required", r.method, path)
 		}
 	}
 	if !maps.Equal(described, registered) {
@@ -90,7 +90,7 @@ func TestOpenAPI_matchesManual(t *testing.T) {
 	}
 	for path := range listed {
 		if described[path] == "" {
-			t.Errorf("docs/api.md lists %s, which is not there", path)
+			t.Errorf("docs/api.md lists %s, which does not exist", path)
 		}
 	}
 }
@@ -136,12 +136,12 @@ func TestOpenAPI_lint(t *testing.T) {
 			op := op.(map[string]any)
 			security, ok := op["security"].([]any)
 			if !ok {
-				t.Errorf("%s %s does not say who may ask", method, path)
+				t.Errorf("%s %s has no security requirements", method, path)
 			}
 			for _, requirement := range security {
 				for scheme := range requirement.(map[string]any) {
 					if schemes[scheme] == nil {
-						t.Errorf("%s %s: there is no scheme %s", method, path, scheme)
+						t.Errorf("%s %s: undefined security scheme %s", method, path, scheme)
 					}
 					if scheme == "session" {
 						sessionOps++
@@ -150,11 +150,11 @@ func TestOpenAPI_lint(t *testing.T) {
 			}
 			for _, tag := range op["tags"].([]any) {
 				if !tags[tag] {
-					t.Errorf("%s %s: the document does not know the tag %s", method, path, tag)
+					t.Errorf("%s %s: undefined tag %s", method, path, tag)
 				}
 			}
 			if id := op["operationId"].(string); !regexp.MustCompile(`^[A-Za-z0-9]+$`).MatchString(id) {
-				t.Errorf("%s %s: %q is no name for a function", method, path, id)
+				t.Errorf("%s %s: operation ID %q is not a valid function name", method, path, id)
 			}
 		}
 	}
@@ -193,7 +193,7 @@ func checkOperation(t *testing.T, path, method string, op map[string]any, ids ma
 		return strings.HasSuffix(path, suffix) // these actions take no request body
 	})
 	if takesBody := method == "post" && !isAction || method == "put" || method == "patch"; hasBody != takesBody {
-		t.Errorf("%s: a body: %t", id, hasBody)
+		t.Errorf("%s: has a request body: %t, want the opposite", id, hasBody)
 	}
 	success := false
 	for status, response := range op["responses"].(map[string]any) {
@@ -203,7 +203,7 @@ func checkOperation(t *testing.T, path, method string, op map[string]any, ids ma
 		success = success || strings.HasPrefix(status, "2")
 	}
 	if !success {
-		t.Errorf("%s: no success", id)
+		t.Errorf("%s: no 2xx response", id)
 	}
 }
 
@@ -214,7 +214,7 @@ func walkReferences(t *testing.T, v any, components map[string]any) {
 		if ref, ok := v["$ref"].(string); ok {
 			name, ok := strings.CutPrefix(ref, "#/components/schemas/")
 			if _, known := components[name]; !ok || !known {
-				t.Errorf("reference %q leads nowhere", ref)
+				t.Errorf("unresolved reference %q", ref)
 			}
 		}
 		for _, member := range v {

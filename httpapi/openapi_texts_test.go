@@ -60,7 +60,7 @@ func allStringInputs(t *testing.T) []stringInput {
 		}
 	}
 	if len(all) < 200 {
-		t.Errorf("only %d texts were found", len(all))
+		t.Errorf("found only %d string inputs", len(all))
 	}
 	return all
 }
@@ -123,7 +123,7 @@ func TestAPI_everyStringInputIsNormalized(t *testing.T) {
 			continue
 		}
 		if g.schema.Text == "" {
-			t.Errorf("%s: %s names no kind of text: is:\"text=…\"", g.operation, strings.Join(g.path, "."))
+			t.Errorf("%s: %s does not declare a kind of text; add is:\"text=…\" to its tag", g.operation, strings.Join(g.path, "."))
 			continue
 		}
 		kinds[g.schema.Text]++
@@ -138,7 +138,7 @@ func TestAPI_everyStringInputIsNormalized(t *testing.T) {
 	}
 	for kind := range texttest.Spellings {
 		if kinds[kind] == 0 {
-			t.Errorf("no operation takes a text of kind %q", kind)
+			t.Errorf("no operation accepts a string of kind %q", kind)
 		}
 	}
 }

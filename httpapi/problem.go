@@ -65,7 +65,7 @@ var statusByKind = map[directory.Kind]errorStatus{
 	directory.KindInvalid:         {http.StatusBadRequest, "Invalid request"},
 	directory.KindNotFound:        {http.StatusNotFound, "Not found"},
 	directory.KindConflict:        {http.StatusConflict, "Conflict"},
-	directory.KindStale:           {http.StatusPreconditionFailed, "Changed in the meantime"},
+	directory.KindStale:           {http.StatusPreconditionFailed, "Modified by someone else"},
 	directory.KindUnauthenticated: {http.StatusUnauthorized, "Not authenticated"},
 	directory.KindForbidden:       {http.StatusForbidden, "Not allowed"},
 	directory.KindTooLarge:        {http.StatusRequestEntityTooLarge, "Too large"},
@@ -93,13 +93,13 @@ func toHTTPError(err error) *httpError {
 		return r
 	}
 	if tooLarge, ok := errors.AsType[*http.MaxBytesError](err); ok {
-		return fromDirectoryError(directory.Errorf(directory.KindTooLarge, "", "the body must have at most %d bytes", tooLarge.Limit))
+		return fromDirectoryError(directory.Errorf(directory.KindTooLarge, "", "the request body must be at most %d bytes", tooLarge.Limit))
 	}
 	switch {
 	case errors.Is(err, context.Canceled): // the client disconnected and will not see the response
 		return &httpError{status: http.StatusRequestTimeout, title: http.StatusText(http.StatusRequestTimeout)}
 	case errors.Is(err, context.DeadlineExceeded):
-		return fromDirectoryError(directory.Unavailable(time.Second, err, "the answer took too long"))
+		return fromDirectoryError(directory.Unavailable(time.Second, err, "the request timed out"))
 	}
 	return fromDirectoryError(&directory.Error{Kind: directory.KindInternal, Err: err})
 }
@@ -117,7 +117,7 @@ func fromDirectoryError(e *directory.Error) *httpError {
 		retryAfter: e.RetryAfter, cause: e.Err,
 	}
 	if e.Kind == directory.KindInternal {
-		r.field, r.detail, r.cause = "", "an error occurred on our side; we can look it up in our logs by the reference (the request ID)", e
+		r.field, r.detail, r.cause = "", "an internal error occurred; include the reference (request ID) when you report it", e
 	}
 	if r.status == http.StatusServiceUnavailable && r.detail == "" {
 		r.detail = "try again in a moment"

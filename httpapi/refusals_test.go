@@ -49,7 +49,7 @@ func TestPageStrings_areTranslated(t *testing.T) {
 		return true
 	}, "*.go", "refusals/*.go")
 	if found < 100 {
-		t.Errorf("%d texts found", found)
+		t.Errorf("found only %d strings", found)
 	}
 }
 
@@ -57,7 +57,7 @@ func TestPageStrings_areTranslated(t *testing.T) {
 func TestErrorPages_areTranslated(t *testing.T) {
 	all := []*httpError{routingError(http.StatusNotFound), routingError(http.StatusMethodNotAllowed)}
 	for kind := range statusByKind {
-		all = append(all, toHTTPError(directory.Errorf(kind, "", "there is no team %q", "x")))
+		all = append(all, toHTTPError(directory.Errorf(kind, "", "team %q not found", "x")))
 	}
 	for _, r := range all {
 		uitest.CheckTextTranslated(t, token.Position{Filename: "problem.go"}, r.title)

@@ -65,7 +65,7 @@ func (call *scimCall) acquireSlot(ctx context.Context) error {
 		call.large = true
 		return nil
 	case <-ctx.Done():
-		return directory.Unavailable(largeRetryAfter, ctx.Err(), "other large requests are being worked on; send this one again")
+		return directory.Unavailable(largeRetryAfter, ctx.Err(), "too many large requests are in progress; retry this request later")
 	}
 }
 
@@ -116,8 +116,7 @@ func (d *scimAPI) authenticate(c *gin.Context) (scim.Actor, error) {
 		return actor, err
 	}
 	if wait := d.Limiter.Admit(c.Request.Context(), string(actor.Organization), actor.Rate); wait > 0 {
-		return actor, rateLimitError(wait, "this organization sends more requests than it may; nothing is lost, repeat the request after the "+
-			"seconds in Retry-After")
+		return actor, rateLimitError(wait, "this organization has exceeded its rate limit; the request was not processed, so retry it after the number of seconds in Retry-After")
 	}
 	return actor, nil
 }
@@ -267,7 +266,7 @@ func checkMediaType(contentType string) error {
 	if err == nil && (media == mediaSCIM || media == mediaJSON) {
 		return nil
 	}
-	return &scim.Error{Status: http.StatusUnsupportedMediaType, Detail: "send " + mediaSCIM}
+	return &scim.Error{Status: http.StatusUnsupportedMediaType, Detail: "the Content-Type must be " + mediaSCIM}
 }
 
 // readBody reads the request body, whose size the middleware has already limited. To read more than largeBody bytes, it
@@ -284,10 +283,10 @@ func (call *scimCall) readBody(r *http.Request) error {
 		_, err = body.ReadFrom(r.Body)
 	}
 	if maxErr, tooLarge := errors.AsType[*http.MaxBytesError](err); tooLarge {
-		return directory.Errorf(directory.KindTooLarge, "", "the body must have at most %d bytes", maxErr.Limit)
+		return directory.Errorf(directory.KindTooLarge, "", "the request body must be at most %d bytes", maxErr.Limit)
 	}
 	if err != nil {
-		return &scim.Error{Status: http.StatusBadRequest, ScimType: "invalidSyntax", Detail: "the body ended early"}
+		return &scim.Error{Status: http.StatusBadRequest, ScimType: "invalidSyntax", Detail: "the request body is incomplete"}
 	}
 	call.body = body.Bytes()
 	return nil
@@ -364,14 +363,14 @@ func (d *scimAPI) routeIgnoringCase(c *gin.Context) error {
 	}
 	if allowed == nil {
 		return &scim.Error{Status: http.StatusNotFound,
-			Detail: "there is no such endpoint; ServiceProviderConfig and ResourceTypes tell what there is"}
+			Detail: "endpoint not found; see ServiceProviderConfig and ResourceTypes for the supported endpoints"}
 	}
 	if slices.Contains(allowed, http.MethodGet) {
 		allowed = append(allowed, http.MethodHead)
 	}
 	c.Writer.Header().Set("Allow", strings.Join(allowed, ", "))
 	return &scim.Error{Status: http.StatusMethodNotAllowed,
-		Detail: c.Request.Method + " is not possible here; possible are " + strings.Join(allowed, ", ")}
+		Detail: c.Request.Method + " is not allowed on this endpoint; allowed methods: " + strings.Join(allowed, ", ")}
 }
 
 // matchesRoute reports whether the segments of a path match those of a route pattern, ignoring case.

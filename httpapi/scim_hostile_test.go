@@ -61,7 +61,7 @@ func (w *scimEnv) wantRejected(t *testing.T, h hostileRequest) {
 		t.Errorf("the body is %.600s", body)
 	}
 	if got := r.Header.Get("Content-Type"); got != "application/scim+json" {
-		t.Errorf("the error is %s", got)
+		t.Errorf("Content-Type of the error = %s", got)
 	}
 	switch r.StatusCode {
 	case http.StatusUnauthorized:
@@ -160,18 +160,18 @@ func TestSCIMHostile_rejectsFiltersPathsAndParameters(t *testing.T) {
 		})
 	}
 	for name, query := range map[string]string{
-		"a long query":       "x=" + strings.Repeat("a", 100_000),
-		"a broken escape":    "filter=%zz",
-		"half an escape":     "count=%2",
-		"count in words":     "count=ten",
-		"count, fractional":  "count=1.5",
-		"startIndex in hex":  "startIndex=0x10",
-		"a cursor of ours":   "cursor=AAAA",
-		"a cursor, long":     "cursor=" + strings.Repeat("A", 15_000),
-		"a cursor, no text":  "cursor=%00%ff",
-		"an unknown order":   "sortBy=userName&sortOrder=sideways",
-		"sorted by a secret": "sortBy=password",
-		"sorted by a deep":   "sortBy=name" + strings.Repeat(".x", 1000),
+		"a long query":          "x=" + strings.Repeat("a", 100_000),
+		"a broken escape":       "filter=%zz",
+		"half an escape":        "count=%2",
+		"count in words":        "count=ten",
+		"count, fractional":     "count=1.5",
+		"startIndex in hex":     "startIndex=0x10",
+		"a forged cursor":       "cursor=AAAA",
+		"a cursor, long":        "cursor=" + strings.Repeat("A", 15_000),
+		"a binary cursor":       "cursor=%00%ff",
+		"an unknown order":      "sortBy=userName&sortOrder=sideways",
+		"sorted by a secret":    "sortBy=password",
+		"sorted by a deep path": "sortBy=name" + strings.Repeat(".x", 1000),
 	} {
 		t.Run("query, "+name, func(t *testing.T) {
 			w.wantRejected(t, hostileRequest{"GET", "/Users?" + query, "", nil, []int{400}})
@@ -192,41 +192,41 @@ func TestSCIMHostile_rejectsInvalidHTTPRequests(t *testing.T) {
 	}
 	header := func(name, value string) map[string]string { return map[string]string{name: value} }
 	for name, h := range map[string]hostileRequest{
-		"no token":               {"GET", user, "", header("Authorization", ""), []int{401}},
-		"another scheme":         {"GET", user, "", header("Authorization", "Basic am86am8="), []int{401}},
-		"a wrong token":          {"GET", user, "", header("Authorization", "Bearer dom_us_"+strings.Repeat("A", 43)), []int{401}},
-		"a long token":           {"GET", user, "", header("Authorization", "Bearer "+strings.Repeat("A", 500_000)), []int{401}},
-		"a token in the query":   {"GET", "/Users?access_token=" + w.token, "", header("Authorization", ""), []int{401}},
-		"no such endpoint":       {"GET", "/Printers", "", nil, []int{404}},
-		"deeper than there is":   {"GET", user + "/emails/0", "", nil, []int{404}},
-		"out of the base":        {"GET", "/Users/..%2f..%2fGroups", "", nil, []int{404}},
-		"a NUL in the id":        {"GET", "/Users/%00", "", nil, []int{404}},
-		"a long id":              {"GET", "/Users/" + strings.Repeat("a", 100_000), "", nil, []int{404}},
-		"an id of another kind":  {"GET", "/Groups/" + user[len("/Users/"):], "", nil, []int{404}},
-		"an id in capitals":      {"GET", "/Users/" + strings.ToUpper(user[len("/Users/"):]), "", nil, []int{404}},
-		"a method of the web":    {"TRACE", "/Users", "", nil, []int{405}},
-		"an unknown method":      {"BREW", "/Users", "", nil, []int{405}},
-		"DELETE of everything":   {"DELETE", "/Users", "", nil, []int{405}},
-		"PATCH of everything":    {"PATCH", "/Users", patch(`{"op":"remove","path":"active"}`), nil, []int{405}},
-		"POST to one":            {"POST", user, "{}", nil, []int{405}},
-		"writing discovery":      {"POST", "/Schemas", "{}", nil, []int{405}},
-		"a stale version":        {"DELETE", user, "", header("If-Match", `W/"0"`), []int{412}},
-		"a version of nonsense":  {"DELETE", user, "", header("If-Match", strings.Repeat(`W/"a",`, 1000)), []int{412}},
-		"too large":              {"POST", "/Users", `{"userName":"x"}` + oversize, nil, []int{413}},
-		"too large, PATCH":       {"PATCH", user, patch("") + oversize, nil, []int{413}},
-		"too large, Bulk":        {"POST", "/Bulk", `{}` + oversize, nil, []int{413}},
-		"too large, search":      {"POST", "/.search", `{}` + oversize, nil, []int{413}},
-		"too many operations":    {"PATCH", user, patch(strings.Repeat(`{"op":"remove","path":"title"},`, 2000) + `{"op":"remove","path":"title"}`), nil, []int{413}},
-		"too many filters":       {"PATCH", group, patch(strings.Repeat(`{"op":"remove","path":"members[display co \"x\"]"},`, 99) + `{"op":"remove","path":"members[display co \"x\"]"}`), nil, []int{413}},
-		"too many values":        {"PATCH", user, patch(`{"op":"add","path":"emails","value":[` + strings.Repeat(`"a",`, 1000) + `"a"]}`), nil, []int{400}},
-		"a bomb of small values": {"POST", "/Groups", `{"displayName":"x","members":[` + strings.Repeat("{},", 5_000_000) + `{}]}`, nil, []int{400, 413}},
-		"a bomb of members":      {"POST", "/Groups", `{"displayName":"x","members":[` + strings.Repeat(`"a",`, 3_000_000) + `"a"]}`, nil, []int{400, 413}},
-		"a foreign media type":   {"POST", "/Users", "a=b", header("Content-Type", "application/x-www-form-urlencoded"), []int{415}},
-		"a broken media type":    {"POST", "/Users", "{}", header("Content-Type", "application/scim+json;;;="), []int{415}},
-		"another charset":        {"POST", "/Users", "{}", header("Content-Type", "application/scim+json; charset=utf-16"), []int{400}},
-		"a packed body":          {"POST", "/Users", "\x1f\x8b\x08\x00", header("Content-Encoding", "gzip"), []int{400, 415}},
-		"a password in a filter": {"GET", "/Users?filter=" + url.QueryEscape(`password sw "a"`), "", nil, []int{400}},
-		"me":                     {"GET", "/Me", "", nil, []int{501}},
+		"no token":                {"GET", user, "", header("Authorization", ""), []int{401}},
+		"another scheme":          {"GET", user, "", header("Authorization", "Basic am86am8="), []int{401}},
+		"a wrong token":           {"GET", user, "", header("Authorization", "Bearer dom_us_"+strings.Repeat("A", 43)), []int{401}},
+		"a long token":            {"GET", user, "", header("Authorization", "Bearer "+strings.Repeat("A", 500_000)), []int{401}},
+		"a token in the query":    {"GET", "/Users?access_token=" + w.token, "", header("Authorization", ""), []int{401}},
+		"no such endpoint":        {"GET", "/Printers", "", nil, []int{404}},
+		"a path that is too deep": {"GET", user + "/emails/0", "", nil, []int{404}},
+		"path traversal":          {"GET", "/Users/..%2f..%2fGroups", "", nil, []int{404}},
+		"a NUL in the id":         {"GET", "/Users/%00", "", nil, []int{404}},
+		"a long id":               {"GET", "/Users/" + strings.Repeat("a", 100_000), "", nil, []int{404}},
+		"an id of another kind":   {"GET", "/Groups/" + user[len("/Users/"):], "", nil, []int{404}},
+		"an id in capitals":       {"GET", "/Users/" + strings.ToUpper(user[len("/Users/"):]), "", nil, []int{404}},
+		"TRACE method":            {"TRACE", "/Users", "", nil, []int{405}},
+		"an unknown method":       {"BREW", "/Users", "", nil, []int{405}},
+		"DELETE of everything":    {"DELETE", "/Users", "", nil, []int{405}},
+		"PATCH of everything":     {"PATCH", "/Users", patch(`{"op":"remove","path":"active"}`), nil, []int{405}},
+		"POST to a resource":      {"POST", user, "{}", nil, []int{405}},
+		"writing discovery":       {"POST", "/Schemas", "{}", nil, []int{405}},
+		"a stale version":         {"DELETE", user, "", header("If-Match", `W/"0"`), []int{412}},
+		"a malformed version":     {"DELETE", user, "", header("If-Match", strings.Repeat(`W/"a",`, 1000)), []int{412}},
+		"too large":               {"POST", "/Users", `{"userName":"x"}` + oversize, nil, []int{413}},
+		"too large, PATCH":        {"PATCH", user, patch("") + oversize, nil, []int{413}},
+		"too large, Bulk":         {"POST", "/Bulk", `{}` + oversize, nil, []int{413}},
+		"too large, search":       {"POST", "/.search", `{}` + oversize, nil, []int{413}},
+		"too many operations":     {"PATCH", user, patch(strings.Repeat(`{"op":"remove","path":"title"},`, 2000) + `{"op":"remove","path":"title"}`), nil, []int{413}},
+		"too many filters":        {"PATCH", group, patch(strings.Repeat(`{"op":"remove","path":"members[display co \"x\"]"},`, 99) + `{"op":"remove","path":"members[display co \"x\"]"}`), nil, []int{413}},
+		"too many values":         {"PATCH", user, patch(`{"op":"add","path":"emails","value":[` + strings.Repeat(`"a",`, 1000) + `"a"]}`), nil, []int{400}},
+		"a bomb of small values":  {"POST", "/Groups", `{"displayName":"x","members":[` + strings.Repeat("{},", 5_000_000) + `{}]}`, nil, []int{400, 413}},
+		"a bomb of members":       {"POST", "/Groups", `{"displayName":"x","members":[` + strings.Repeat(`"a",`, 3_000_000) + `"a"]}`, nil, []int{400, 413}},
+		"a foreign media type":    {"POST", "/Users", "a=b", header("Content-Type", "application/x-www-form-urlencoded"), []int{415}},
+		"a broken media type":     {"POST", "/Users", "{}", header("Content-Type", "application/scim+json;;;="), []int{415}},
+		"another charset":         {"POST", "/Users", "{}", header("Content-Type", "application/scim+json; charset=utf-16"), []int{400}},
+		"a compressed body":       {"POST", "/Users", "\x1f\x8b\x08\x00", header("Content-Encoding", "gzip"), []int{400, 415}},
+		"a password in a filter":  {"GET", "/Users?filter=" + url.QueryEscape(`password sw "a"`), "", nil, []int{400}},
+		"me":                      {"GET", "/Me", "", nil, []int{501}},
 	} {
 		t.Run(name, func(t *testing.T) { w.wantRejected(t, h) })
 	}

@@ -86,7 +86,7 @@ func New(deps Deps) (http.Handler, error) {
 	case deps.Logger == nil || deps.Metrics == nil || deps.Tracing == nil || deps.Now == nil:
 		return nil, errors.New("httpapi: the logger, metrics, tracing or clock is missing")
 	case deps.Region.ID == "" || deps.Region.URL == "":
-		return nil, errors.New("httpapi: the region has no id or URL")
+		return nil, errors.New("httpapi: the region has no ID or URL")
 	}
 	if deps.OperatorTokenHash == nil {
 		deps.OperatorTokenHash = func() (none [32]byte) { return none }

@@ -74,7 +74,7 @@ func (a *server) endOtherSessions(c *gin.Context) error {
 // currentUserForWrite is like currentUser, but also rejects cross-origin requests.
 func (a *server) currentUserForWrite(c *gin.Context) (oidc.Principal, error) {
 	if !a.isSameOrigin(c.Request) {
-		return oidc.Principal{}, directory.Errorf(directory.KindForbidden, "", "the request did not come from one of our own pages")
+		return oidc.Principal{}, directory.Errorf(directory.KindForbidden, "", "cross-origin requests are not allowed")
 	}
 	return a.currentUser(c)
 }

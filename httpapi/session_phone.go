@@ -36,7 +36,7 @@ func (a *server) phoneRoutes() []route {
 // sessions, because they act on behalf of another user. A non-nil err is returned as is.
 func newPhoneCall(principal oidc.Principal, err error) (api.Call, error) {
 	if err == nil && principal.Kind == directory.SessionBreakGlass {
-		err = directory.Errorf(directory.KindForbidden, "", "a break-glass session is for the settings of connections only")
+		err = directory.Errorf(directory.KindForbidden, "", "a break-glass session can only manage connection settings")
 	}
 	if err != nil {
 		return api.Call{}, err

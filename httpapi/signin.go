@@ -113,7 +113,7 @@ func (a *server) startSignIn(c *gin.Context) error {
 		return a.rejectCrossOriginForm(c)
 	}
 	if err := c.Request.ParseForm(); err != nil {
-		return directory.Errorf(directory.KindInvalid, "", "the form cannot be read, or is too large")
+		return directory.Errorf(directory.KindInvalid, "", "the form data is malformed or too large")
 	}
 	form := c.Request.PostForm
 	if id := form.Get(fieldRegion); id != "" {
@@ -207,10 +207,10 @@ func (a *server) finishSignIn(c *gin.Context) error {
 	case c.Request.Method == http.MethodHead: // a HEAD request must not consume the authorization code
 		return routingError(http.StatusMethodNotAllowed)
 	case isPrefetch(c.Request): // neither must a prefetch; the browser repeats the request when the user navigates
-		return &httpError{status: http.StatusTooEarly, title: http.StatusText(http.StatusTooEarly), detail: "come again with the person"}
+		return &httpError{status: http.StatusTooEarly, title: http.StatusText(http.StatusTooEarly), detail: "this page cannot be prefetched"}
 	}
 	if wait := a.Limiter.Peek(c.ClientIP(), limit.Failure); wait > 0 { // check before contacting the identity provider
-		return rateLimitError(wait, "too many sign-ins from your network have failed; wait a little and try again")
+		return rateLimitError(wait, "too many failed sign-ins from your network; wait a moment and try again")
 	}
 	values := url.Values{} // if parsing fails, the service rejects the empty values and counts the failure
 	if err := c.Request.ParseForm(); err == nil {

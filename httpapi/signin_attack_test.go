@@ -66,22 +66,22 @@ func TestAttacks_idpResponses(t *testing.T) {
 		{"09 claims in other letter case", "", []oidctest.Fault{oidctest.CaseFoldedClaims}, oidc.ReasonTokenClaims},
 		{"10 wrong at_hash", "", []oidctest.Fault{oidctest.AtHashWrong}, oidc.ReasonTokenHash},
 		{"10 wrong c_hash", "", []oidctest.Fault{oidctest.CHashWrong}, oidc.ReasonTokenHash},
-		{"11 userinfo about somebody else", "", []oidctest.Fault{oidctest.ThinToken, oidctest.UserinfoOtherSub}, oidc.ReasonUserinfoSubject},
-		{"11 userinfo about nobody", "", []oidctest.Fault{oidctest.ThinToken, oidctest.UserinfoNoSub}, oidc.ReasonUserinfoSubject},
+		{"11 userinfo for another subject", "", []oidctest.Fault{oidctest.ThinToken, oidctest.UserinfoOtherSub}, oidc.ReasonUserinfoSubject},
+		{"11 userinfo without a subject", "", []oidctest.Fault{oidctest.ThinToken, oidctest.UserinfoNoSub}, oidc.ReasonUserinfoSubject},
 		{"11 userinfo confirms a denied address", "", []oidctest.Fault{oidctest.EmailVerifiedFalse, oidctest.UserinfoEmailVerified}, oidc.ReasonNotProvisioned},
-		{"11 userinfo is endless", "", []oidctest.Fault{oidctest.ThinToken, oidctest.UserinfoHuge}, oidc.ReasonUserinfo},
+		{"11 oversized userinfo", "", []oidctest.Fault{oidctest.ThinToken, oidctest.UserinfoHuge}, oidc.ReasonUserinfo},
 		{"12 logout token", "", []oidctest.Fault{oidctest.EventsClaim}, oidc.ReasonTokenType},
 		{"12 typ at+jwt", "", []oidctest.Fault{oidctest.TypAccessToken}, oidc.ReasonTokenType},
 		{"12 unknown crit", "", []oidctest.Fault{oidctest.CritUnknown}, oidc.ReasonTokenForm},
 		{"12 JSON serialization", "", []oidctest.Fault{oidctest.JSONSerialized}, oidc.ReasonTokenForm},
 		{"12 token over 256 KiB", "", []oidctest.Fault{oidctest.BigToken}, oidc.ReasonTokenForm},
 		{"12 no ID token", "", []oidctest.Fault{oidctest.TokenNoIDToken}, oidc.ReasonTokenForm},
-		{"15 answer names another issuer", "", []oidctest.Fault{oidctest.ResponseIssWrong}, oidc.ReasonResponseIssuer},
-		{"18 answer names no issuer though announced", "", []oidctest.Fault{oidctest.ResponseIssMissing}, oidc.ReasonResponseIssuer},
+		{"15 response has another issuer", "", []oidctest.Fault{oidctest.ResponseIssWrong}, oidc.ReasonResponseIssuer},
+		{"18 response lacks the advertised issuer parameter", "", []oidctest.Fault{oidctest.ResponseIssMissing}, oidc.ReasonResponseIssuer},
 		{"19 parameters twice", "", []oidctest.Fault{oidctest.ResponseDuplicate}, oidc.ReasonRequest},
 		{"29 address is not verified", "", []oidctest.Fault{oidctest.EmailVerifiedFalse}, oidc.ReasonNotProvisioned},
 		{"39 token endpoint redirects", "", []oidctest.Fault{oidctest.TokenRedirect}, oidc.ReasonExchange},
-		{"41 token endpoint is endless", "", []oidctest.Fault{oidctest.TokenHuge}, oidc.ReasonProviderUnreadable},
+		{"41 oversized token response", "", []oidctest.Fault{oidctest.TokenHuge}, oidc.ReasonProviderUnreadable},
 		{"48 markup in an error", "", []oidctest.Fault{oidctest.ResponseError}, oidc.ReasonProviderRefused},
 		{"48 markup in a token error", "", []oidctest.Fault{oidctest.TokenError}, oidc.ReasonExchange},
 		{"   client secret refused", "", []oidctest.Fault{oidctest.TokenClient}, oidc.ReasonClientSecret},
@@ -102,7 +102,7 @@ func TestAttacks_idpResponses(t *testing.T) {
 				t.Errorf("status %d", a.status)
 			}
 			if strings.Contains(a.body, "call +1") || strings.Contains(a.body, "<script") {
-				t.Errorf("the provider's words are on the page:\n%s", a.body)
+				t.Errorf("the page shows text from the identity provider:\n%s", a.body)
 			}
 		})
 	}
@@ -123,9 +123,9 @@ func TestSignIn_toleratesIdPQuirks(t *testing.T) {
 		{"token without kid", []oidctest.Fault{oidctest.KidMissing}},
 		{"token without kid, several keys", []oidctest.Fault{oidctest.KidMissing, oidctest.KeysDecoys}},
 		{"keys without kid", []oidctest.Fault{oidctest.KidMissing, oidctest.KeysNoKid}},
-		{"unknown and malformed keys beside", []oidctest.Fault{oidctest.KeysUnknown}},
-		{"email_verified is a text", []oidctest.Fault{oidctest.EmailVerifiedString}},
-		{"no iss in the answer, none announced", []oidctest.Fault{oidctest.IssNotSupported}},
+		{"additional unknown and malformed keys", []oidctest.Fault{oidctest.KeysUnknown}},
+		{"email_verified is a string", []oidctest.Fault{oidctest.EmailVerifiedString}},
+		{"iss parameter neither sent nor advertised", []oidctest.Fault{oidctest.IssNotSupported}},
 		{"no PKCE announced", []oidctest.Fault{oidctest.PKCENotAnnounced}},
 	}
 	for _, test := range tests {
@@ -175,7 +175,7 @@ func TestAttack13_callbackFromAnotherBrowser(t *testing.T) {
 		{"no cookie", callback, oidc.ReasonTransactionMissing},
 		{"no state", without("state"), oidc.ReasonRequest},
 		{"token in the query", callback + "&id_token=x.y.z", oidc.ReasonRequest},
-		{"too much", callback + "&x=" + strings.Repeat("x", 9<<10), oidc.ReasonRequest},
+		{"oversized query", callback + "&x=" + strings.Repeat("x", 9<<10), oidc.ReasonRequest},
 		{"malformed query", callback + "&%zz", oidc.ReasonRequest},
 	}
 	for _, test := range tests {
@@ -215,7 +215,7 @@ func TestAttack17_redirectPerConnection(t *testing.T) {
 	authURL, _ := w.startSignIn(b, url.Values{"email": {"x@evil.example"}})
 	forged := strings.Replace(authURL, "client-evil", "client-acme", 1)
 	if page := w.get(b, forged); page.status < 400 || page.header.Get("Location") != "" {
-		t.Errorf("the honest provider took a foreign redirect URI: %d", page.status)
+		t.Errorf("the legitimate identity provider accepted another connection's redirect URI: %d", page.status)
 	}
 }
 
@@ -277,7 +277,7 @@ func TestAttack20_replayOnTwoNodesAtOnce(t *testing.T) {
 		}
 	}
 	if opened != 1 {
-		t.Errorf("%d of %v won", opened, statuses)
+		t.Errorf("%d sessions were opened, want 1; statuses: %v", opened, statuses)
 	}
 }
 
@@ -295,7 +295,7 @@ func TestAttack21_connectionChangedDuringSignIn(t *testing.T) {
 			x.putConnection(true)
 		},
 		"deleted": func(x *tenant) { x.propose(&command.DeleteConnection{ID: x.connection}) },
-		"made anew": func(x *tenant) {
+		"recreated": func(x *tenant) {
 			x.propose(&command.DeleteConnection{ID: x.connection})
 			x.env.ledger.Advance(time.Second)
 			x.putConnection(true)
@@ -332,10 +332,10 @@ func TestAttack22_transactionCookie(t *testing.T) {
 		{"tampered", func(_ *oidctest.Browser, c *http.Cookie) {
 			c.Value = c.Value[:len(c.Value)/2] + differentChar(c.Value[len(c.Value)/2]) + c.Value[len(c.Value)/2+1:]
 		}, oidc.ReasonTransactionInvalid},
-		{"cut", func(_ *oidctest.Browser, c *http.Cookie) { c.Value = c.Value[:40] }, oidc.ReasonTransactionInvalid},
+		{"truncated", func(_ *oidctest.Browser, c *http.Cookie) { c.Value = c.Value[:40] }, oidc.ReasonTransactionInvalid},
 		{"empty", func(_ *oidctest.Browser, c *http.Cookie) { c.Value = "" }, oidc.ReasonTransactionInvalid},
-		{"endless", func(_ *oidctest.Browser, c *http.Cookie) { c.Value = strings.Repeat("A", 5000) }, oidc.ReasonTransactionInvalid},
-		{"of another sign-in", func(b *oidctest.Browser, c *http.Cookie) {
+		{"oversized", func(_ *oidctest.Browser, c *http.Cookie) { c.Value = strings.Repeat("A", 5000) }, oidc.ReasonTransactionInvalid},
+		{"from another sign-in", func(b *oidctest.Browser, c *http.Cookie) {
 			old := c.Name
 			w.startSignIn(b, url.Values{"email": {"alice@acme.example"}})
 			for _, other := range w.cookies(b, "domicile_tx_") {
@@ -344,7 +344,7 @@ func TestAttack22_transactionCookie(t *testing.T) {
 				}
 			}
 		}, oidc.ReasonTransactionInvalid},
-		{"of another region", func(_ *oidctest.Browser, c *http.Cookie) {
+		{"from another region", func(_ *oidctest.Browser, c *http.Cookie) {
 			c.Value = w.foreignTransaction(acme)
 		}, oidc.ReasonTransactionInvalid},
 		{"expired", func(*oidctest.Browser, *http.Cookie) { w.ledger.Advance(10*time.Minute + time.Second) }, oidc.ReasonTransactionExpired},
@@ -485,7 +485,7 @@ func TestAttack33_deactivated(t *testing.T) {
 	b := w.browser()
 	w.wantRefusal(b, w.signIn(b, "alice@acme.example"), oidc.ReasonNotProvisioned)
 	if o, _ := w.ledger.FSM.View().Organization(acme.id); o.UserCount(directory.SourceSCIM) != 1 {
-		t.Errorf("%d users: somebody was created", o.UserCount(directory.SourceSCIM))
+		t.Errorf("got %d users, want 1; the sign-in created a user", o.UserCount(directory.SourceSCIM))
 	}
 }
 
@@ -497,7 +497,7 @@ func TestAttack45_returnTo(t *testing.T) {
 		b := w.browser()
 		done := w.get(b, w.signInUntilCallback(b, "alice@acme.example", target))
 		if done.header.Get("Location") != "/" || len(done.header.Values("Set-Cookie")) > 3 {
-			t.Errorf("%q leads to %q", target, done.header.Get("Location"))
+			t.Errorf("%q redirects to %q", target, done.header.Get("Location"))
 		}
 	}
 }
@@ -516,10 +516,10 @@ func TestAttack46_fixation(t *testing.T) {
 	victim.SetCookies(w.serverURL(), planted)
 	w.signIn(victim, "alice@acme.example")
 	if got := w.cookies(victim, "domicile_session"); len(got) != 1 || got[0].Value == planted[0].Value {
-		t.Error("the planted session went on")
+		t.Error("the planted session was not replaced")
 	}
 	if status, _ := w.session(mallory); status != http.StatusUnauthorized {
-		t.Errorf("the session that the sign-in replaced answers %d", status)
+		t.Errorf("the replaced session returned %d, want 401", status)
 	}
 }
 

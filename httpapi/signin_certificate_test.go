@@ -35,10 +35,10 @@ func TestClientCertificate_authenticatesAtEntraID(t *testing.T) {
 	c.putConnection(true)
 	c.addProvisionedUser("sub-alice", "alice@acme.example")
 	if a := c.get(c.testEnv.browser(), pathCertificate); a.status != http.StatusNotFound {
-		t.Errorf("before there is one: %d\n%s", a.status, a.body)
+		t.Errorf("download before the certificate exists: %d\n%s", a.status, a.body)
 	}
 	if page := c.signInViaOrgLink(c.browser(), "alice@acme.example"); page.status != http.StatusServiceUnavailable {
-		t.Errorf("a sign-in before there is one: %d", page.status)
+		t.Errorf("sign-in before the certificate exists: %d", page.status)
 	}
 	c.addCertificateKey()
 	a := c.get(c.testEnv.browser(), pathCertificate)

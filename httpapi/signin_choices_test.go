@@ -42,7 +42,7 @@ func TestSignIn_supportsFormPost(t *testing.T) {
 			acme.configureIdP("", oidctest.ResponseError)
 			authURL, _ = w.startSignIn(b, url.Values{"email": {"alice@acme.example"}})
 			if resp, _, err := b.SignIn(t.Context(), authURL, "alice@acme.example", password); err != nil || resp.StatusCode != http.StatusForbidden {
-				t.Errorf("a refusal by form: %v, %v", resp.StatusCode, err)
+				t.Errorf("error response by form post: %v, %v", resp.StatusCode, err)
 			}
 		})
 	}
@@ -65,8 +65,8 @@ func TestSignIn_canBeInitiatedByIdP(t *testing.T) {
 		{"posted", http.MethodPost, initiatePath, url.Values{"iss": {issuer}, "target_link_uri": {w.server.URL + "/deep"}}, "/deep"},
 		{"by issuer", http.MethodGet, "/login", url.Values{"iss": {issuer}}, "/"},
 		{"by issuer, posted", http.MethodPost, "/login", url.Values{"iss": {issuer}, "login_hint": {"00u1"}}, "/"},
-		{"another's address", http.MethodGet, initiatePath, url.Values{"target_link_uri": {"https://evil.example/"}}, "/"},
-		{"an address that begins as ours", http.MethodGet, initiatePath, url.Values{"target_link_uri": {w.server.URL + ".evil.example/"}}, "/"},
+		{"target on another site", http.MethodGet, initiatePath, url.Values{"target_link_uri": {"https://evil.example/"}}, "/"},
+		{"target with our URL as a prefix", http.MethodGet, initiatePath, url.Values{"target_link_uri": {w.server.URL + ".evil.example/"}}, "/"},
 		{"user info", http.MethodGet, initiatePath, url.Values{"target_link_uri": {w.server.URL + "@evil.example/"}}, "/"},
 		{"two slashes", http.MethodGet, initiatePath, url.Values{"target_link_uri": {w.server.URL + "//evil.example/"}}, "/"},
 	} {
@@ -113,7 +113,7 @@ func TestAttack53_initiated(t *testing.T) {
 		"empty issuer":                   {"/login", url.Values{"iss": {""}}},
 		"issuer with a slash":            {"/login", url.Values{"iss": {acme.provider.Issuer() + "/"}}},
 		"connection of another issuer":   {initiatePath, url.Values{"iss": {other.provider.Issuer()}}},
-		"connection that is not there":   {"/login/initiate/nobody", nil},
+		"unknown connection":             {"/login/initiate/nobody", nil},
 		"markup instead of a connection": {"/login/initiate/%3Cscript%3E", url.Values{"login_hint": {"<script>"}}},
 	} {
 		for _, method := range []string{http.MethodGet, http.MethodPost} {
@@ -123,7 +123,7 @@ func TestAttack53_initiated(t *testing.T) {
 				t.Errorf("%s by %s: %d\n%s", name, method, page.status, page.body)
 			}
 			if len(page.header.Values("Set-Cookie")) != 0 {
-				t.Errorf("%s by %s leaves cookies", name, method)
+				t.Errorf("%s by %s sets cookies", name, method)
 			}
 		}
 	}
@@ -132,7 +132,7 @@ func TestAttack53_initiated(t *testing.T) {
 		ConnectionSettings: acme.settings,
 	})
 	if page := w.initiate(w.browser(), http.MethodGet, "/login", url.Values{"iss": {acme.provider.Issuer()}}); page.status != http.StatusNotFound {
-		t.Errorf("an issuer of two connections: %d", page.status)
+		t.Errorf("issuer shared by two connections: %d", page.status)
 	}
 }
 
@@ -162,7 +162,7 @@ func TestSignIn_supportsSharedRedirectURI(t *testing.T) {
 	acme.configureIdP("", oidctest.NonceOther)
 	page := w.get(b, w.signInUntilCallback(b, "alice@acme.example", "/"))
 	if !strings.Contains(page.body, `name="connection" value="`+string(acme.connection)+`"`) {
-		t.Errorf("no other try:\n%s", page.body)
+		t.Errorf("the page offers no retry:\n%s", page.body)
 	}
 }
 
@@ -249,14 +249,14 @@ func TestSessions_userListsAndEndsOwnSessions(t *testing.T) {
 			}
 		}
 		if a := w.do(w.browser(), http.MethodDelete, target, nil); a.status != http.StatusUnauthorized {
-			t.Errorf("%s by nobody: %d", target, a.status)
+			t.Errorf("%s without a session: %d", target, a.status)
 		}
 	}
 	if a := w.do(b, http.MethodDelete, path+"/"+others[0], nil); a.status != http.StatusNoContent {
-		t.Errorf("one: %d %s", a.status, a.body)
+		t.Errorf("ending one session: %d %s", a.status, a.body)
 	}
 	if a := w.do(b, http.MethodDelete, path, nil); a.status != http.StatusOK || a.body != `{"ended":1}` {
-		t.Errorf("the others: %d %s", a.status, a.body)
+		t.Errorf("ending all other sessions: %d %s", a.status, a.body)
 	}
 	for browser, want := range map[*oidctest.Browser]int{
 		b: http.StatusOK, second: http.StatusUnauthorized, third: http.StatusUnauthorized, bob: http.StatusOK,
@@ -269,7 +269,7 @@ func TestSessions_userListsAndEndsOwnSessions(t *testing.T) {
 		t.Errorf("%v", doc)
 	}
 	if a := w.do(b, http.MethodDelete, path+"/"+current, nil); a.status != http.StatusNoContent || len(w.cookies(b, "domicile_session")) != 0 {
-		t.Errorf("the present one: %d", a.status)
+		t.Errorf("ending the current session: %d", a.status)
 	}
 }
 

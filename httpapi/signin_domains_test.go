@@ -43,12 +43,12 @@ func TestSignIn_separatesConnectionsByDomain(t *testing.T) {
 		{sub.provider, url.Values{"organization": {"acme"}, "email": {"bob@sub.example"}}},
 	} {
 		if authURL, _ := w.startSignIn(w.browser(), test.form); !strings.HasPrefix(authURL, test.provider.Issuer()) {
-			t.Errorf("%v leads to %s", test.form, authURL)
+			t.Errorf("%v redirects to %s", test.form, authURL)
 		}
 	}
 	page := w.get(w.browser(), "/login/acme?login_hint=bob@sub.example")
 	if !strings.Contains(page.body, `<input type="hidden" name="email" value="bob@sub.example">`) {
-		t.Errorf("the organization's own link forgets the address:\n%s", page.body)
+		t.Errorf("the organization's sign-in page lost the login hint:\n%s", page.body)
 	}
 
 	for _, email := range []string{"alice@acme.example", "bob@sub.example"} {
@@ -77,6 +77,6 @@ func TestSignIn_separatesConnectionsByDomain(t *testing.T) {
 	view := w.ledger.FSM.View()
 	o, _ := view.Organization(acme.id)
 	for link := range o.LinksOf(guest) {
-		t.Errorf("the guest has the identity %+v", link)
+		t.Errorf("the invited user was linked to the identity %+v", link)
 	}
 }

@@ -23,7 +23,7 @@ const (
 // sign-in in this browser, so unsolicited authorization responses are never accepted.
 func (a *server) initiateSignIn(c *gin.Context) error {
 	if err := c.Request.ParseForm(); err != nil {
-		return directory.Errorf(directory.KindInvalid, "", "the form cannot be read, or is too large")
+		return directory.Errorf(directory.KindInvalid, "", "the form data is malformed or too large")
 	}
 	form := c.Request.Form
 	target, err := a.targetLinkPath(c, form.Get(fieldTarget))

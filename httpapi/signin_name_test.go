@@ -33,14 +33,14 @@ func TestSignIn_findsOrganizationByName(t *testing.T) {
 		"zuse-ag.example": zuse, "kim@zuse-ag.example": zuse, "sólé": accents, "SOLE": accents, "Sole": accents, "sole2": noAccents,
 	} {
 		if authURL, page := w.startSignIn(w.browser(), url.Values{"organization": {input}}); !strings.HasPrefix(authURL, want.provider.Issuer()) {
-			t.Errorf("%q leads to %q, not to %s: %d", input, authURL, want.slug, page.status)
+			t.Errorf("%q redirects to %q, want the identity provider of %s: %d", input, authURL, want.slug, page.status)
 		}
 	}
 	_, unknown := w.startSignIn(w.browser(), url.Values{"organization": {"Nobody Ltd"}})
 	for _, input := range []string{"Twin Works", "twinworks", "Zuse", "!", "/", "?"} {
 		authURL, page := w.startSignIn(w.browser(), url.Values{"organization": {input}})
 		if authURL != "" || page.status != http.StatusNotFound || page.body != unknown.body || !strings.Contains(page.body, "exactly one organization") {
-			t.Errorf("%q leads to %q, %d\n%s", input, authURL, page.status, page.body)
+			t.Errorf("%q redirects to %q, %d\n%s", input, authURL, page.status, page.body)
 		}
 	}
 }
@@ -55,7 +55,7 @@ func TestDomainsPage_explainsMisplacedRecord(t *testing.T) {
 	page := e.submitAsOwner("/domains", url.Values{"do": {"verify"}, "domain": {"corp.example"}})
 	for _, part := range []string{"The record has the wrong name:", "<code>_domicile-challenge.corp.example.corp.example</code>", `data-copy="_domicile-challenge"`} {
 		if !strings.Contains(page.body, part) {
-			t.Errorf("%d, without %s\n%s", page.status, part, page.body)
+			t.Errorf("status %d, page does not contain %s\n%s", page.status, part, page.body)
 		}
 	}
 }

@@ -20,8 +20,8 @@ func TestAttacks_discovery(t *testing.T) {
 		{"04 issuer with a slash", oidctest.DiscoverySlash},
 		{"39 redirect", oidctest.DiscoveryRedirect},
 		{"41 no document", oidctest.DiscoveryFails},
-		{"41 endless", oidctest.DiscoveryHuge},
-		{"41 a page", oidctest.DiscoveryHTML},
+		{"41 oversized", oidctest.DiscoveryHuge},
+		{"41 HTML page", oidctest.DiscoveryHTML},
 		{"41 nested", oidctest.DiscoveryNested},
 	} {
 		slug := "tenant" + string(rune('a'+i))
@@ -37,12 +37,12 @@ func TestAttacks_discovery(t *testing.T) {
 				want = http.StatusServiceUnavailable
 			}
 			if authURL != "" || page.status != want {
-				t.Errorf("it started: %d %q", page.status, authURL)
+				t.Errorf("want an error page, got %d %q", page.status, authURL)
 			}
 			x.configureIdP("")
 			w.ledger.Advance(5 * time.Second) // wait until the cached failure expires
 			if done := w.signIn(w.browser(), "alice@"+slug+".example"); done.status != http.StatusSeeOther {
-				t.Errorf("after it was mended: %d", done.status)
+				t.Errorf("after the document was fixed: %d", done.status)
 			}
 		})
 	}
@@ -58,7 +58,7 @@ func TestAttack42_unknownKeys(t *testing.T) {
 	acme.configureIdP("", oidctest.KidUnknown)
 	for range 10 {
 		if done := w.signIn(w.browser(), "alice@acme.example"); done.status == http.StatusSeeOther {
-			t.Fatal("an unknown key signed somebody in")
+			t.Fatal("a token signed with an unknown key was accepted")
 		}
 	}
 	if n := acme.provider.Count(oidctest.EndpointKeys); n != 1 {
@@ -87,7 +87,7 @@ func TestAttack43_keysChangeOrFail(t *testing.T) {
 	wantSignIn("while nothing can be fetched")
 	w.ledger.Advance(73 * time.Hour)
 	if done := w.signIn(w.browser(), "alice@acme.example"); done.status != http.StatusServiceUnavailable {
-		t.Errorf("with keys of four days ago: %d", done.status)
+		t.Errorf("with keys cached four days ago: %d", done.status)
 	}
 	acme.configureIdP("")
 	w.ledger.Advance(5 * time.Second) // wait until the cached failure expires

@@ -72,13 +72,13 @@ func TestSignIn_failedCallbackConsumesTransaction(t *testing.T) {
 			page := w.sendCallback(outsider, callback, test.method)
 			w.wantRefusal(outsider, page, oidc.ReasonTransactionMissing)
 			if page.deletesCookie(cookie.Name) {
-				t.Errorf("an outsider is told to delete %q", page.header.Values("Set-Cookie"))
+				t.Errorf("the response to another browser deletes the cookie: %q", page.header.Values("Set-Cookie"))
 			}
 
 			page = w.sendCallback(b, callback, test.method)
 			w.wantRefusal(b, page, oidc.ReasonTokenNonce)
 			if !page.deletesCookie(cookie.Name) || len(w.cookies(b, "domicile_tx_")) != 0 {
-				t.Errorf("the cookie stays: %q", page.header.Values("Set-Cookie"))
+				t.Errorf("the transaction cookie was not deleted: %q", page.header.Values("Set-Cookie"))
 			}
 			// Resending the cookie fails, even though the identity provider would now return a valid token.
 			acme.configureIdP("", oidctest.CodeReusable)
@@ -87,7 +87,7 @@ func TestSignIn_failedCallbackConsumesTransaction(t *testing.T) {
 			page = w.sendCallback(b, callback, test.method)
 			w.wantRefusal(b, page, oidc.ReasonReplayed)
 			if !startsNewAttempt(page) {
-				t.Errorf("nobody is signed in, and the answer does not lead to a sign-in: %d\n%s", page.status, page.body)
+				t.Errorf("the browser has no session, but was not redirected to a new sign-in: %d\n%s", page.status, page.body)
 			}
 			if n := acme.provider.Count(oidctest.EndpointToken); n != 0 || !page.deletesCookie(cookie.Name) {
 				t.Errorf("%d requests to the token endpoint, %q", n, page.header.Values("Set-Cookie"))
@@ -136,7 +136,7 @@ func TestSignIn_allowsRetryOnlyIfCodeIsUnused(t *testing.T) {
 		return nil
 	})
 	if page := w.get(b, callback); page.status != http.StatusServiceUnavailable || !page.deletesCookie(cookie) {
-		t.Errorf("without a session: %d %q", page.status, page.header.Values("Set-Cookie"))
+		t.Errorf("when the session cannot be opened: %d %q", page.status, page.header.Values("Set-Cookie"))
 	}
 	w.ledger.BeforeApply(nil)
 	if done := w.signIn(b, "alice@acme.example"); done.status != http.StatusSeeOther {

@@ -123,23 +123,23 @@ func TestSignIn_handlesRepeatedCallback(t *testing.T) {
 			session := w.cookies(b, "domicile_session")[0].Value
 			w.activeNode.Store(1)
 			if page := w.get(b, callback); page.status != http.StatusSeeOther || page.header.Get("Location") != "/" {
-				t.Errorf("where somebody is signed in: %d to %q\n%s", page.status, page.header.Get("Location"), page.body)
+				t.Errorf("with a session: %d to %q\n%s", page.status, page.header.Get("Location"), page.body)
 			}
 			page := w.get(late, callback)
 			if left := w.cookies(late, "domicile_tx_"); !startsNewAttempt(page) || len(left) != 1 {
-				t.Errorf("where nobody is: %d to %q, with %v", page.status, page.header.Get("Location"), left)
+				t.Errorf("without a session: %d to %q, with cookies %v", page.status, page.header.Get("Location"), left)
 			}
 			if status, _ := w.session(b); status != http.StatusOK || w.cookies(b, "domicile_session")[0].Value != session {
-				t.Errorf("the session that was there answers %d, or is another one", status)
+				t.Errorf("the original session returned %d, or was replaced", status)
 			}
 			if status, _ := w.session(late); status != http.StatusUnauthorized {
-				t.Errorf("the second one has a session: %d", status)
+				t.Errorf("the second browser has a session: %d", status)
 			}
 			if n := acme.provider.Count(oidctest.EndpointToken); n != 1 {
 				t.Errorf("%d codes were sent to the provider", n)
 			}
 			if page := w.get(w.browser(), callback); !startsNewAttempt(page) {
-				t.Errorf("another browser is told\n%s", page.body)
+				t.Errorf("another browser was not redirected to a new sign-in:\n%s", page.body)
 			}
 		})
 	}
@@ -248,7 +248,7 @@ func TestSignIn_fetchesMissingClaimsFromUserinfo(t *testing.T) {
 		t.Fatalf("callback: %d\n%s", done.status, done.body)
 	}
 	if acme.provider.Count(oidctest.EndpointUserinfo) != 1 {
-		t.Error("userinfo was not asked")
+		t.Error("the userinfo endpoint was not called exactly once")
 	}
 }
 
@@ -262,7 +262,7 @@ func TestDeactivation_endsSessionsAtOnce(t *testing.T) {
 	for node := range w.nodes {
 		w.activeNode.Store(int64(node))
 		if status, _ := w.session(b); status != http.StatusUnauthorized {
-			t.Errorf("node %d answers %d", node, status)
+			t.Errorf("node %d returned %d, want 401", node, status)
 		}
 	}
 	if home := w.get(b, "/"); home.status != http.StatusSeeOther || home.header.Get("Location") != "/login" {
@@ -308,10 +308,10 @@ func TestSession_returns503WhenNodeIsCutOff(t *testing.T) {
 	}
 	w.ledger.SetUnavailable(false)
 	if status, _ := w.session(b); status != http.StatusOK {
-		t.Errorf("after the cut: %d", status)
+		t.Errorf("after reconnecting: %d", status)
 	}
 	if done := w.get(b, late); done.status != http.StatusSeeOther {
-		t.Errorf("the callback once more: %d", done.status)
+		t.Errorf("retrying the callback: %d", done.status)
 	}
 }
 
@@ -323,10 +323,10 @@ func TestLogout_endsSession(t *testing.T) {
 	stolen := w.browser()
 	stolen.SetCookies(w.serverURL(), w.cookies(b, "domicile_session"))
 	if page := w.get(b, "/logout"); page.status != http.StatusOK || !strings.Contains(page.body, `action="/logout"`) {
-		t.Errorf("question: %d\n%s", page.status, page.body)
+		t.Errorf("confirmation page: %d\n%s", page.status, page.body)
 	}
 	if status, _ := w.session(b); status != http.StatusOK {
-		t.Fatal("a GET signed out")
+		t.Fatal("a GET request ended the session")
 	}
 	if a := w.do(b, http.MethodPost, "/logout", nil); a.status != http.StatusSeeOther {
 		t.Fatalf("logout: %d", a.status)
@@ -335,10 +335,10 @@ func TestLogout_endsSession(t *testing.T) {
 		t.Errorf("afterwards:\n%s", page.body)
 	}
 	if len(w.cookies(b, "domicile_session")) != 0 {
-		t.Error("the session cookie is left")
+		t.Error("the session cookie was not deleted")
 	}
 	if status, _ := w.session(stolen); status != http.StatusUnauthorized {
-		t.Errorf("a copy of the cookie still answers %d", status)
+		t.Errorf("a copy of the cookie returned %d, want 401", status)
 	}
 }
 
@@ -361,7 +361,7 @@ func TestForms_rejectCrossSitePosts(t *testing.T) {
 		}
 	}
 	if status, _ := w.session(b); status != http.StatusOK {
-		t.Error("a form of another site signed out")
+		t.Error("a cross-site form ended the session")
 	}
 }
 
@@ -386,11 +386,11 @@ func TestSignIn_logsNoPersonalData(t *testing.T) {
 		"alice", "mallory", "acme.example", "client secret", u.Query().Get("code"), u.Query().Get("state"), "dom_us_", "call +1",
 	} {
 		if strings.Contains(logs, secret) {
-			t.Errorf("the log holds %q", secret)
+			t.Errorf("the logs contain %q", secret)
 		}
 	}
 	if !strings.Contains(logs, "signed in") || !strings.Contains(logs, "not_provisioned") {
-		t.Errorf("the log lacks its lines:\n%s", logs)
+		t.Errorf("the logs lack the expected sign-in entries:\n%s", logs)
 	}
 }
 

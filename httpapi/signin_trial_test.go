@@ -34,7 +34,7 @@ func TestTestSignIn_worksForLinkHolders(t *testing.T) {
 		b := w.browser()
 		address, _ := url.Parse(string(link))
 		if a := w.do(b, http.MethodPost, address.Path, nil); a.status != http.StatusSeeOther {
-			t.Fatalf("%s comes in: %d\n%s", who, a.status, a.body)
+			t.Fatalf("%s opens the link: %d\n%s", who, a.status, a.body)
 		}
 		started := w.do(b, http.MethodPost, "/console/acme/requests/request-1", url.Values{"do": {"test"}})
 		authURL := started.header.Get("Location")

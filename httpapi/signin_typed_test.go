@@ -74,7 +74,7 @@ func FuzzTypedAddress(f *testing.F) {
 			t.Errorf("%q became %q", input, got)
 		}
 		if directory.EmailDomain(got) != "" && normalizeEmail(got) != got {
-			t.Errorf("%q became %q, and that %q", input, got, normalizeEmail(got))
+			t.Errorf("not idempotent: %q became %q, and then %q", input, got, normalizeEmail(got))
 		}
 	})
 }

@@ -27,7 +27,7 @@ func (s *appEnv) followToExternalURL(b *oidctest.Browser, a reply) *url.URL {
 		location := a.header.Get("Location")
 		switch {
 		case a.status != http.StatusSeeOther && a.status != http.StatusFound:
-			s.testEnv.t.Fatalf("the browser stays at %d\n%s", a.status, a.body)
+			s.testEnv.t.Fatalf("want a redirect, got %d\n%s", a.status, a.body)
 		case strings.HasPrefix(location, s.provider.Issuer()):
 			location = s.authenticateAtIdP(b, location, appUserEmail)
 		case !strings.HasPrefix(location, "/") && !strings.HasPrefix(location, s.server.URL):
@@ -36,7 +36,7 @@ func (s *appEnv) followToExternalURL(b *oidctest.Browser, a reply) *url.URL {
 		s.checkCookieSize(b, location)
 		a = s.get(b, location)
 	}
-	s.testEnv.t.Fatal("the browser goes in circles")
+	s.testEnv.t.Fatal("too many redirects")
 	return nil
 }
 
@@ -49,7 +49,7 @@ func (s *appEnv) checkCookieSize(b *oidctest.Browser, target string) {
 		size += len(cookie.Name) + len(cookie.Value) + len("=; ")
 	}
 	if size >= 8<<10 {
-		s.testEnv.t.Errorf("%d bytes of cookies go to %s", size, to.Path)
+		s.testEnv.t.Errorf("%d bytes of cookies are sent to %s", size, to.Path)
 	}
 }
 
@@ -57,7 +57,7 @@ func (s *appEnv) checkCookieSize(b *oidctest.Browser, target string) {
 func (s *appEnv) wantAppCallback(location *url.URL, state string) {
 	s.testEnv.t.Helper()
 	if !strings.HasPrefix(location.String(), shopCallback+"?") || location.Query().Get("code") == "" || location.Query().Get("state") != state {
-		s.testEnv.t.Errorf("the browser ends at %s", location)
+		s.testEnv.t.Errorf("want the application's callback with a code, got %s", location)
 	}
 }
 
@@ -81,11 +81,11 @@ func TestReturnToApp_worksInFourTabsAfterSessionEnded(t *testing.T) {
 	s.wantAppCallback(s.followToExternalURL(b, s.get(b, "/login?return_to="+url.QueryEscape(returnURLs[2]))), "the state") // reload the page
 	s.wantAppCallback(s.followToExternalURL(b, s.get(b, returnURLs[3])), "the state")
 	if n := s.provider.Count(oidctest.EndpointToken); n != calls {
-		t.Errorf("a person who is signed in is sent to the provider %d times", n-calls)
+		t.Errorf("a signed-in user was sent to the identity provider %d times", n-calls)
 	}
 	// If the form has another user's address, the session from the other tab is not reused.
 	if authURL, page := s.startSignIn(b, url.Values{"email": {"other@acme.example"}, "return_to": {s.startPendingRequest(s.browser())}}); authURL == "" || !strings.HasPrefix(authURL, s.provider.Issuer()) {
-		t.Errorf("another address leads to %q, %d", authURL, page.status)
+		t.Errorf("another address redirects to %q, %d", authURL, page.status)
 	}
 }
 
@@ -135,7 +135,7 @@ func TestReturnToApp_usesDefaultApplicationForIdPTile(t *testing.T) {
 		t.Errorf("the sign-in page ends at %s", location)
 	}
 	if a := s.get(b, s.signInUntilCallback(b, appUserEmail, "/account/keys")); a.header.Get("Location") != "/account/keys" {
-		t.Errorf("a person who wants something of ours ends at %s", a.header.Get("Location"))
+		t.Errorf("a sign-in for one of our own pages ends at %s", a.header.Get("Location"))
 	}
 	// An old request, which the application has probably forgotten, is restarted at the application. A request with a
 	// prompt is completed instead, because otherwise the user would be prompted twice.
@@ -143,7 +143,7 @@ func TestReturnToApp_usesDefaultApplicationForIdPTile(t *testing.T) {
 	s.ledger.Advance(14 * time.Hour)
 	b = s.browser()
 	if location := s.followToExternalURL(b, s.submitSignInForm(b, returnTo)); location.String() != want {
-		t.Errorf("overnight ends at %s", location)
+		t.Errorf("an old request ends at %s", location)
 	}
 	b = s.browser()
 	s.wantAppCallback(s.followToExternalURL(b, s.submitSignInForm(b, returnToWithPrompt)), "the state")
@@ -222,7 +222,7 @@ func TestReturnToApp_keepsPromptAfterTransactionExpires(t *testing.T) {
 		location = mustURL(t, s.submitSignInForm(b, location.Query().Get("return_to")).header.Get("Location"))
 	}
 	if location.Query().Get("prompt") != "login" {
-		t.Fatalf("the next attempt is %s", location)
+		t.Fatalf("the next attempt lacks prompt=login: %s", location)
 	}
 	end := s.followToExternalURL(b, s.get(b, s.authenticateAtIdP(b, location.String(), appUserEmail)))
 	s.wantAppCallback(end, "the state")
@@ -236,15 +236,15 @@ func TestReturnToApp_worksDuringUpgrade(t *testing.T) {
 	b := s.browser()
 	returnTo := s.startPendingRequest(b, "prompt", "login")
 	if _, name, _ := strings.Cut(returnTo, "resume="); len(name) > 16 || len(s.cookies(b, "domicile_request_"+name)) != 1 {
-		t.Errorf("the request waits at %s with %v", returnTo, s.cookies(b, ""))
+		t.Errorf("return URL = %s, cookies = %v", returnTo, s.cookies(b, ""))
 	}
 	authURL := s.startSignInReturningTo(b, returnTo)
 	if authURL.Query().Get("prompt") != "login" {
-		t.Errorf("the demand is lost: %s", authURL)
+		t.Errorf("prompt=login was lost: %s", authURL)
 	}
 	back := s.get(b, s.authenticateAtIdP(b, authURL.String(), appUserEmail))
 	if back.header.Get("Location") != returnTo {
-		t.Errorf("the sign-in leads to %q", back.header.Get("Location"))
+		t.Errorf("the sign-in redirects to %q", back.header.Get("Location"))
 	}
 	s.wantAppCallback(s.followToExternalURL(b, back), "the state")
 }
@@ -265,12 +265,12 @@ func TestSignIn_retriesSilently(t *testing.T) {
 		callback := s.signInUntilCallback(b, appUserEmail, s.startPendingRequest(b))
 		twin := s.cloneBrowser(b) // the first response never reaches the browser
 		if a := s.get(twin, callback); a.status != http.StatusSeeOther {
-			t.Fatalf("the first: %d", a.status)
+			t.Fatalf("first callback: %d", a.status)
 		}
 		s.activeNode.Store(1)
 		s.wantAppCallback(s.followToExternalURL(b, s.get(b, callback)), "the state")
 	})
-	t.Run("a browser that fetches ahead", func(t *testing.T) {
+	t.Run("a browser that prefetches", func(t *testing.T) {
 		s := newAppEnv(t, false)
 		b := s.browser()
 		callback := s.signInUntilCallback(b, appUserEmail, s.startPendingRequest(b))
@@ -295,12 +295,12 @@ func TestSignIn_retriesSilently(t *testing.T) {
 		}
 		a := expired(s.signInUntilCallback(b, appUserEmail, "/"))
 		if a.status != http.StatusSeeOther {
-			t.Fatalf("the first: %d", a.status)
+			t.Fatalf("first callback: %d", a.status)
 		}
 		a = expired(s.authenticateAtIdP(b, a.header.Get("Location"), appUserEmail))
 		s.wantRefusal(b, a, oidc.ReasonProviderExpired)
 		if !strings.Contains(a.body, `action="/login/start"`) {
-			t.Errorf("no way out:\n%s", a.body)
+			t.Errorf("the page offers no retry:\n%s", a.body)
 		}
 	})
 }
@@ -312,7 +312,7 @@ func TestRefusalPage_explainsMissingCookies(t *testing.T) {
 	callback := s.signInUntilCallback(s.browser(), appUserEmail, s.startPendingRequest(s.browser()))
 	a := s.get(s.browser(), callback)
 	if a.status != http.StatusSeeOther {
-		t.Fatalf("the first: %d", a.status)
+		t.Fatalf("first callback: %d", a.status)
 	}
 	a = s.get(s.browser(), s.authenticateAtIdP(s.browser(), a.header.Get("Location"), appUserEmail))
 	s.wantRefusal(s.browser(), a, oidc.ReasonNoCookies)
@@ -321,7 +321,7 @@ func TestRefusalPage_explainsMissingCookies(t *testing.T) {
 	}
 	a = s.do(s.browser(), http.MethodPost, "/login/local/code", url.Values{"code": {"12345678"}})
 	if !strings.Contains(a.body, "Cookies are required") {
-		t.Errorf("with a mailed code: %s", a.body)
+		t.Errorf("with an emailed code: %s", a.body)
 	}
 }
 
@@ -402,12 +402,12 @@ func TestReturnToApp_everySignInPageKeepsReturnURL(t *testing.T) {
 	for _, path := range []string{"/login/local", "/login/local/code", "/login/emergency", "/login/acme"} {
 		page := s.get(b, path+"?return_to="+url.QueryEscape(returnTo))
 		if !strings.Contains(page.body, hiddenInput) {
-			t.Errorf("%s loses the way:\n%s", path, page.body)
+			t.Errorf("%s loses the return URL:\n%s", path, page.body)
 		}
 		s.checkCookieSize(b, path)
 	}
 	if a := s.get(b, returnTo+"&abandon=yes"); mustURL(t, a.header.Get("Location")).Query().Get("error") != "access_denied" {
-		t.Errorf("back without signing in: %d to %s", a.status, a.header.Get("Location"))
+		t.Errorf("returning without signing in: %d to %s", a.status, a.header.Get("Location"))
 	}
 }
 
@@ -427,7 +427,7 @@ func TestReturnToApp_ignoresForgedReturnURLs(t *testing.T) {
 	for _, planted := range []string{"https://evil.example/", "//evil.example", "/%2fevil.example", ""} {
 		b.SetCookies(u, []*http.Cookie{{Name: "__Secure-domicile_way", Value: planted, Path: "/login/back/x", Secure: true}})
 		if a := s.get(b, "/login/back/x"); a.header.Get("Location") != "/" {
-			t.Errorf("%q leads to %q", planted, a.header.Get("Location"))
+			t.Errorf("%q redirects to %q", planted, a.header.Get("Location"))
 		}
 	}
 	for _, resume := range []string{"", "x", strings.Repeat("x", 5000)} {
@@ -452,7 +452,7 @@ func TestSignIn_acceptsPastedAddresses(t *testing.T) {
 		}
 	}
 	if authURL, _ := w.startSignIn(w.browser(), url.Values{"organization": {w.server.URL + "/login/Acme/"}}); authURL == "" {
-		t.Error("a sign-in link in place of the organization's name leads nowhere")
+		t.Error("a sign-in URL entered as the organization's name did not start a sign-in")
 	}
 	_, page := w.startSignIn(w.browser(), url.Values{"email": {`al"ice@acne.example`}})
 	if page.status != http.StatusNotFound || !strings.Contains(page.body, `value="al&#34;ice@acne.example"`) {
@@ -460,10 +460,10 @@ func TestSignIn_acceptsPastedAddresses(t *testing.T) {
 	}
 	page = w.do(w.browser(), http.MethodPost, "/login/start", url.Values{"email": {"alice@acme.example"}, "region": {"eu"}, "return_to": {"/secret"}})
 	if got := page.header.Get("Location"); got != "https://eu.example.com/login?login_hint=alice%40acme.example" {
-		t.Errorf("the other region is asked with %q", got)
+		t.Errorf("the redirect to the other region is %q", got)
 	}
 	if page := w.get(w.browser(), "/login?login_hint=alice%40acme.example"); !strings.Contains(page.body, `value="alice@acme.example"`) {
-		t.Errorf("the address is lost on the way from another region:\n%s", page.body)
+		t.Errorf("the login hint from another region is lost:\n%s", page.body)
 	}
 	for _, id := range []string{"nowhere", "https://evil.example"} {
 		if a := w.do(w.browser(), http.MethodPost, "/login/start", url.Values{"region": {id}}); a.header.Get("Location") != "/login" {

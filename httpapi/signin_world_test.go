@@ -242,7 +242,7 @@ func (w *testEnv) wantRefusal(b *oidctest.Browser, a reply, want oidc.Reason) {
 		w.t.Errorf("status %d, and the page does not show reference %q:\n%s", a.status, reference, a.body)
 	}
 	if status, _ := w.session(b); status != http.StatusUnauthorized {
-		w.t.Errorf("after the refusal the session answers %d", status)
+		w.t.Errorf("after the refusal, the session endpoint returned %d, want 401", status)
 	}
 }
 

@@ -26,27 +26,27 @@ func TestSuspended_blocksApplications(t *testing.T) {
 	code := s.obtainCode(b)
 	s.setSuspended(true)
 	if a := s.get(b, apps.PathVerify); a.status != http.StatusUnauthorized {
-		t.Errorf("a session from before opens applications: %d", a.status)
+		t.Errorf("a session from before the suspension: status %d, want 401", a.status)
 	}
 	if a := s.doFromBackend(http.MethodPost, apps.PathToken, tokenRequestForm(code)); a.status != http.StatusBadRequest || !strings.Contains(a.body, string(authserver.CodeInvalidGrant)) {
-		t.Errorf("a code from before buys %d %s", a.status, a.body)
+		t.Errorf("redeeming a code from before the suspension: %d %s", a.status, a.body)
 	}
 	if a := s.signIn(s.browser(), appUserEmail); a.status != http.StatusForbidden || !strings.Contains(a.body, "Your organization is suspended") {
 		t.Errorf("signing in: %d\n%s", a.status, a.body)
 	}
 	owner := s.newSignedInBrowser("ada@acme.example")
 	if a := s.get(owner, apps.PathVerify); a.status != http.StatusForbidden {
-		t.Errorf("an owner's session opens applications: %d", a.status)
+		t.Errorf("forward auth with an owner's session: status %d, want 403", a.status)
 	}
 	if params := s.appCallbackParams(s.get(owner, s.authorizePath())); params.Get("error") != string(authserver.CodeAccessDenied) || params.Has("code") {
-		t.Errorf("the application is told %v", params)
+		t.Errorf("the application received %v", params)
 	}
 	if a := s.get(owner, "/api/v1/session"); a.status != http.StatusUnauthorized {
 		t.Errorf("an owner's session: %d %s", a.status, a.body)
 	}
 	for _, path := range []string{"/", "/console/acme"} {
 		if a := s.get(owner, path); a.status != http.StatusOK || !strings.Contains(a.body, "This organization is suspended.") {
-			t.Errorf("%s tells owners nothing: %d\n%s", path, a.status, a.body)
+			t.Errorf("%s does not show the suspension notice: %d\n%s", path, a.status, a.body)
 		}
 	}
 	s.setSuspended(false)
@@ -82,23 +82,23 @@ func TestSuspended_isControlledByOperator(t *testing.T) {
 		}
 	}
 	if got := o.do(adminRequest{method: "GET", path: path, session: e.owner}); got.status != http.StatusUnauthorized {
-		t.Errorf("the owner's session from before: %d", got.status)
+		t.Errorf("the owner's session from before the suspension: %d", got.status)
 	}
 	e.provisionUser("late")
 	e.mustSCIM("PUT", "/Users/"+id, `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"sam","active":false}`)
 	operator := o.signInAsOperator()
 	const page = "/region/organizations"
 	if got := o.postFormWithLinkCookie(page, operator, "do=resume", "id="+string(e.id)); got.status != http.StatusOK || !strings.Contains(got.body, `value="suspend"`) {
-		t.Errorf("taken back: %d\n%s", got.status, got.body)
+		t.Errorf("resuming: %d\n%s", got.status, got.body)
 	}
 	if got := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: path + "/users/" + id}); got["active"] != false {
 		t.Errorf("the deactivation during the suspension is lost: %v", got)
 	}
 	if got := o.postFormWithLinkCookie(page, operator, "do=suspend", "id="+string(e.id), "name=Acme"); got.status != http.StatusOK || !strings.Contains(got.body, "could no longer sign in") {
-		t.Errorf("the question: %d\n%s", got.status, got.body)
+		t.Errorf("confirmation page: %d\n%s", got.status, got.body)
 	}
 	if got := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: path}); got["suspended"] != false {
-		t.Error("the question alone suspended it")
+		t.Error("the organization was suspended without confirmation")
 	}
 	if got := o.postFormWithLinkCookie(page, operator, "do=suspend-now", "id="+string(e.id)); got.status != http.StatusOK || !strings.Contains(got.body, `value="resume"`) {
 		t.Errorf("suspended: %d\n%s", got.status, got.body)

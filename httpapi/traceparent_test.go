@@ -108,7 +108,7 @@ func TestTraceparent_continuesTraceOfTrustedCaller(t *testing.T) {
 			t.Errorf("%s: the request id is %q", name, requestID)
 		}
 		if !strings.Contains(log, `"request_id":"`+requestID) || !strings.Contains(log, `"trace_id":"`+callerTrace) {
-			t.Errorf("%s: the log does not lead from the request id to the trace: %s", name, log)
+			t.Errorf("%s: the log does not contain both the request ID and the trace ID: %s", name, log)
 		}
 	}
 }

@@ -45,10 +45,10 @@ func TestSend_usesSenderDomainInEHLO(t *testing.T) {
 		server.Domain, server.TLSConfig = "relay.example", settings
 		s := newSender(t, mail.Config{Security: mode, RootCAs: pool, Server: serve(t, server, mode == mail.Implicit)})
 		if err := s.Send(t.Context(), testMessage()); err != nil || len(sink.Messages()) != 1 {
-			t.Errorf("%s: %v, %d letters came", mode, err, len(sink.Messages()))
+			t.Errorf("%s: %v, %d emails arrived", mode, err, len(sink.Messages()))
 		}
 		if slices.ContainsFunc(strict.names, func(name string) bool { return name != "us.example.com" }) || len(strict.names) == 0 {
-			t.Errorf("%s: it heard %q", mode, strict.names)
+			t.Errorf("%s: the server saw the names %q", mode, strict.names)
 		}
 	}
 }
@@ -79,7 +79,7 @@ func TestSend_classifiesEnhancedStatusCodes(t *testing.T) {
 		err := newSender(t, mail.Config{Security: mail.None, Server: serve(t, sink.Server(), false)}).Send(t.Context(), testMessage())
 		for _, kind := range []error{mail.ErrRejected, mail.ErrDenied, mail.ErrDeferred} {
 			if errors.Is(err, kind) != (kind == c.want) {
-				t.Errorf("%d %v is understood as %v, want %v", c.code, c.enhanced, err, c.want)
+				t.Errorf("%d %v is classified as %v, want %v", c.code, c.enhanced, err, c.want)
 			}
 		}
 	}
@@ -130,18 +130,18 @@ func TestSend_cachesAndRenewsOAuthTokens(t *testing.T) {
 		}
 	}
 	if issued != 1 {
-		t.Errorf("%d tokens for two letters", issued)
+		t.Errorf("fetched %d tokens for two emails, want 1", issued)
 	}
 	now, validToken, lifetime = now.Add(56*time.Minute), "token-2", 7200
 	if err := s.Send(t.Context(), testMessage()); err != nil || issued != 2 {
-		t.Errorf("shortly before its end: %v, %d tokens", err, issued)
+		t.Errorf("shortly before the token expires: %v, %d tokens", err, issued)
 	}
 	validToken = "token-3"
 	if err := s.Send(t.Context(), testMessage()); !errors.Is(err, mail.ErrDenied) || !strings.Contains(err.Error(), "535") {
-		t.Errorf("with a token that was taken back: %v", err)
+		t.Errorf("with a revoked token: %v", err)
 	}
 	if err := s.Send(t.Context(), testMessage()); err != nil || issued != 3 {
-		t.Errorf("after that: %v, %d tokens", err, issued)
+		t.Errorf("after the rejection: %v, %d tokens", err, issued)
 	}
 	if err := sender("other").Send(t.Context(), testMessage()); err == nil || !strings.Contains(err.Error(), `401 "invalid_client"`) || strings.Contains(err.Error(), "rosa") {
 		t.Errorf("with another secret: %v", err)
@@ -154,6 +154,6 @@ func TestSend_sizeLimitRejectsOnlyThatEmail(t *testing.T) {
 	server.MaxMessageBytes = 100
 	err := newSender(t, mail.Config{Security: mail.None, Server: serve(t, server, false)}).Send(t.Context(), testMessage())
 	if !errors.Is(err, mail.ErrRejected) {
-		t.Errorf("%v, want a rejection of the letter", err)
+		t.Errorf("got %v, want the email to be rejected", err)
 	}
 }

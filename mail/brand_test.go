@@ -45,7 +45,7 @@ func TestSend_usesOrganizationBrand(t *testing.T) {
 		l.Organization, l.Button = directory.OrganizationID(organization), mail.Button{Title: "Go", URL: "https://us.example.com/"}
 		s := newSender(t, mail.Config{Server: serve(t, sink.Server(), false), Security: mail.None, Brand: func(_ context.Context, id string) *ui.Brand {
 			if id != organization {
-				t.Errorf("the brand of %q is asked for, not of %q", id, organization)
+				t.Errorf("requested the brand of %q, want %q", id, organization)
 			}
 			return region.ForOrganization(id, "Acme", c.BrandSettings)
 		}})

@@ -15,16 +15,16 @@ import (
 // emails.
 var (
 	// ErrRejected means that the mail server permanently rejected this email.
-	ErrRejected error = directory.Errorf(directory.KindInvalid, "", "the letter was refused")
+	ErrRejected error = directory.Errorf(directory.KindInvalid, "", "email rejected")
 	// ErrDenied means that the mail server will reject all emails until the configuration changes on either side, for
 	// example because the password is wrong.
-	ErrDenied error = directory.Errorf(directory.KindForbidden, "", "it does not serve us")
+	ErrDenied error = directory.Errorf(directory.KindForbidden, "", "access denied")
 	// ErrDeferred means that the mail server deferred this email, for example because of greylisting or a full mailbox.
 	// Other emails can still be sent.
-	ErrDeferred = errors.New("the letter has to come again")
+	ErrDeferred = errors.New("email deferred")
 	// ErrUnconfirmed means that the email was transmitted, but the mail server did not confirm it. If it is sent again,
 	// it may arrive twice.
-	ErrUnconfirmed = errors.New("the mail server did not say whether it takes the letter")
+	ErrUnconfirmed = errors.New("the mail server did not confirm that it accepted the email")
 )
 
 // serverError wraps an error that affects all emails rather than one. It keeps only the status codes of the server's
@@ -35,9 +35,9 @@ func serverError(step string, err error) error {
 	case !ok:
 		return fmt.Errorf("%s: %w", step, err)
 	case reply.Temporary():
-		return fmt.Errorf("%s: the mail server answers %s", step, formatCodes(reply))
+		return fmt.Errorf("%s: the mail server responded with %s", step, formatCodes(reply))
 	}
-	return fmt.Errorf("%s: the mail server answers %s: %w", step, formatCodes(reply), ErrDenied)
+	return fmt.Errorf("%s: the mail server responded with %s: %w", step, formatCodes(reply), ErrDenied)
 }
 
 // classifyError converts the result of an SMTP command to one of the errors of Send. It returns nil if err is nil, and
@@ -52,11 +52,11 @@ func classifyError(step string, err error) error {
 	case !reply.Temporary() && isSenderError(reply.EnhancedCode):
 		return serverError(step, err)
 	case !reply.Temporary() && !isAmbiguousPolicyError(reply.EnhancedCode):
-		return fmt.Errorf("%s: %w: the mail server answers %s", step, ErrRejected, formatCodes(reply))
+		return fmt.Errorf("%s: %w: the mail server responded with %s", step, ErrRejected, formatCodes(reply))
 	case reply.Temporary() && isSystemError(reply):
 		return serverError(step, err)
 	}
-	return fmt.Errorf("%s: %w: the mail server answers %s", step, ErrDeferred, formatCodes(reply))
+	return fmt.Errorf("%s: %w: the mail server responded with %s", step, ErrDeferred, formatCodes(reply))
 }
 
 // classifyMailFromError classifies a failure of MAIL FROM. Such a failure affects all emails, unless the server
@@ -64,9 +64,9 @@ func classifyError(step string, err error) error {
 func classifyMailFromError(err error) error {
 	reply, ok := errors.AsType[*smtp.SMTPError](err)
 	if ok && reply.Code == codeTooLarge && (reply.EnhancedCode[0] <= 0 || slices.Contains(sizeCodes, reply.EnhancedCode)) {
-		return fmt.Errorf("announce the letter: %w: the mail server answers %s", ErrRejected, formatCodes(reply))
+		return fmt.Errorf("declare the message size: %w: the mail server responded with %s", ErrRejected, formatCodes(reply))
 	}
-	return serverError("name the sender", err)
+	return serverError("set the sender", err)
 }
 
 // sizeCodes are the enhanced status codes for a message that is too large for the system or the mailbox (RFC 3463).

@@ -28,7 +28,7 @@ func readHeaders(t *testing.T, name, subject string) (readName, readSubject stri
 		for word := range strings.FieldsSeq(line) { // each word must decode on its own (RFC 2047 §5)
 			text, err := new(mime.WordDecoder).Decode(word)
 			if err == nil && !utf8.ValidString(text) {
-				t.Errorf("%q ends within a character", word)
+				t.Errorf("%q ends in the middle of a character", word)
 			}
 		}
 	}

@@ -47,7 +47,7 @@ const maxSubject = 400
 // compose formats the message according to RFC 5322. The caller must have validated the address to.
 func (m *Message) compose(from *mail.Address, to string, date time.Time, f *frame) ([]byte, error) {
 	if m.ID == "" || strings.Trim(m.ID, idCharacters) != "" {
-		return nil, fmt.Errorf("%q cannot be part of a Message-ID", m.ID)
+		return nil, fmt.Errorf("%q is not valid in a Message-ID", m.ID)
 	}
 	var message bytes.Buffer
 	for _, field := range [][2]string{
@@ -109,7 +109,7 @@ func ParseAddress(address string) (string, error) {
 	parsed, err := mail.ParseAddress(address)
 	if err != nil || parsed.Address != address || len(address) > maxAddress || strings.ContainsFunc(address, isUnsafeInAddress) ||
 		domainOf(address) == "" {
-		return "", fmt.Errorf("this is not a plain mail address")
+		return "", fmt.Errorf("not a plain email address")
 	}
 	return address, nil
 }

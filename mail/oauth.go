@@ -44,7 +44,7 @@ func (o *OAuth) accessToken(ctx context.Context, now time.Time) (string, error) 
 	}
 	token, err := credentials.Token(context.WithValue(ctx, oauth2.HTTPClient, o.HTTP))
 	if tokenErr, ok := errors.AsType[*oauth2.RetrieveError](err); ok && tokenErr.Response != nil { // the error's message would quote the response
-		return "", fmt.Errorf("get a token for the mail server: the answer was %d %q", tokenErr.Response.StatusCode, tokenErr.ErrorCode)
+		return "", fmt.Errorf("get a token for the mail server: the token endpoint responded with %d %q", tokenErr.Response.StatusCode, tokenErr.ErrorCode)
 	} else if err != nil {
 		return "", fmt.Errorf("get a token for the mail server: %w", err)
 	}
@@ -61,7 +61,7 @@ func (o *OAuth) authenticate(ctx context.Context, client *smtp.Client, username 
 		o.mu.Lock()
 		o.token = nil // the token may have been revoked
 		o.mu.Unlock()
-		return serverError("authenticate at the mail server", err)
+		return serverError("authenticate with the mail server", err)
 	}
 	return nil
 }

@@ -51,8 +51,8 @@ func TestSend_followsRFCTimeouts(t *testing.T) {
 			"greeting": 4 * time.Minute, "EHLO": 4 * time.Minute, "MAIL": 4 * time.Minute, "RCPT": 4 * time.Minute,
 			"DATA": 110 * time.Second, "message": 10 * time.Minute,
 		}, nil},
-		"never done with the message": {map[string]time.Duration{"message": time.Hour}, ErrUnconfirmed},
-		"silent after the answer":     {map[string]time.Duration{"QUIT": time.Hour}, nil},
+		"no response to the message": {map[string]time.Duration{"message": time.Hour}, ErrUnconfirmed},
+		"no response to QUIT":        {map[string]time.Duration{"QUIT": time.Hour}, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -71,7 +71,7 @@ func TestSend_followsRFCTimeouts(t *testing.T) {
 					t.Errorf("after %v: %v, want %v", time.Since(began), err, tc.want)
 				}
 				if took := time.Since(began); took > 30*time.Minute {
-					t.Errorf("it waited %v", took)
+					t.Errorf("Send took %v", took)
 				}
 				time.Sleep(2 * time.Hour) // let the server goroutine finish
 			})

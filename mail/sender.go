@@ -76,20 +76,20 @@ type Sender struct {
 func New(config Config) (*Sender, error) {
 	host, _, err := net.SplitHostPort(config.Server)
 	if err != nil || host == "" {
-		return nil, fmt.Errorf("mail server %q: host:port is wanted", config.Server)
+		return nil, fmt.Errorf("mail server %q must have the form host:port", config.Server)
 	}
 	if !config.Security.Valid() {
-		return nil, fmt.Errorf("mail server: %q is no kind of protection", config.Security)
+		return nil, fmt.Errorf("mail server: unknown security mode %q", config.Security)
 	}
 	if config.Username != "" && config.Security == None {
-		return nil, errors.New("mail server: a password is not sent without TLS")
+		return nil, errors.New("mail server: authentication requires TLS")
 	}
 	from, err := mail.ParseAddress(config.From)
 	if err != nil {
 		return nil, fmt.Errorf("mail sender: %w", err)
 	}
 	if _, err := ParseAddress(from.Address); err != nil || !isASCII(from.Address) {
-		return nil, fmt.Errorf("mail sender %q: a plain mail address is wanted", config.From)
+		return nil, fmt.Errorf("mail sender %q must be a plain email address", config.From)
 	}
 	if config.Brand == nil {
 		config.Brand = func(context.Context, string) *ui.Brand { return ui.Domicile }
@@ -123,7 +123,7 @@ func (s *Sender) Send(ctx context.Context, m Message) error {
 	}
 	err = s.deliver(ctx, to, message)
 	if err != nil && ctx.Err() != nil {
-		return fmt.Errorf("hand a letter to the mail server: %w", ctx.Err())
+		return fmt.Errorf("send an email to the mail server: %w", ctx.Err())
 	}
 	return err
 }
@@ -131,7 +131,7 @@ func (s *Sender) Send(ctx context.Context, m Message) error {
 func (s *Sender) deliver(ctx context.Context, to string, message []byte) error {
 	conn, err := s.dial(egress.WithCounting(ctx, egress.ToMail, s.config.Server), "tcp", s.config.Server)
 	if err != nil {
-		return fmt.Errorf("reach the mail server: %w", err)
+		return fmt.Errorf("connect to the mail server: %w", err)
 	}
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 	defer conn.Close()
@@ -189,7 +189,7 @@ func (s *Sender) authenticate(ctx context.Context, client *smtp.Client) error {
 		mechanism = sasl.NewLoginClient(s.config.Username, s.config.Password.Reveal())
 	}
 	if err := client.Auth(mechanism); err != nil {
-		return serverError("authenticate at the mail server", err)
+		return serverError("authenticate with the mail server", err)
 	}
 	return nil
 }
@@ -198,25 +198,25 @@ func (s *Sender) authenticate(ctx context.Context, client *smtp.Client) error {
 func (s *Sender) submit(client *smtp.Client, conn net.Conn, to string, message []byte) error {
 	options := &smtp.MailOptions{Size: int64(len(message)), UTF8: !isASCII(to)}
 	if supported, _ := client.Extension("SMTPUTF8"); options.UTF8 && !supported {
-		return fmt.Errorf("%w: the mail server takes ASCII addresses only", ErrRejected)
+		return fmt.Errorf("%w: the mail server supports only ASCII addresses", ErrRejected)
 	}
 	if err := client.Mail(s.from.Address, options); err != nil {
 		return classifyMailFromError(err)
 	}
 	if err := client.Rcpt(to, nil); err != nil {
-		return classifyError("name the recipient", err)
+		return classifyError("set the recipient", err)
 	}
 	body, err := client.Data()
 	if err != nil {
-		return classifyError("hand over the letter", err)
+		return classifyError("send the message data", err)
 	}
 	_ = conn.SetDeadline(time.Now().Add(dataTimeout)) // applies until the client starts waiting for the response
 	if _, err := body.Write(message); err != nil {
-		return serverError("hand over the letter", err)
+		return serverError("send the message data", err)
 	}
 	err = body.Close()
 	if _, responded := errors.AsType[*smtp.SMTPError](err); err != nil && !responded {
 		return fmt.Errorf("%w: %w", ErrUnconfirmed, err)
 	}
-	return classifyError("hand over the letter", err)
+	return classifyError("send the message data", err)
 }

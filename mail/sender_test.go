@@ -92,12 +92,12 @@ func TestSend_deliversInEachSecurityMode(t *testing.T) {
 			}
 			letters := sink.Messages()
 			if len(letters) != 1 {
-				t.Fatalf("%d letters came", len(letters))
+				t.Fatalf("%d emails arrived, want 1", len(letters))
 			}
 			l := letters[0]
 			if l.From != "no-reply@us.example.com" || !slices.Equal(l.To, []string{"rosa@acme.example"}) || l.Subject != "A subject" ||
 				l.Body != "Hello Rosa Lind,\n\nOne line.\n\nAnother.\n\n-- \nYou own it.\nDomicile\n" || !strings.Contains(l.HTML, ">Another.</p>") {
-				t.Errorf("came %+v", l)
+				t.Errorf("received %+v", l)
 			}
 			for name, want := range map[string]string{
 				"From": `"Domicile" <no-reply@us.example.com>`, "To": "<rosa@acme.example>", "Date": "Sun, 22 Nov 2026 12:00:00 +0000",
@@ -126,7 +126,7 @@ func TestSend_preventsInjection(t *testing.T) {
 	}
 	letters := sink.Messages()
 	if len(letters) != 1 || len(letters[0].To) != 1 {
-		t.Fatalf("came %+v", letters)
+		t.Fatalf("received %+v", letters)
 	}
 	l := letters[0]
 	if l.Header.Get("Bcc") != "" || len(l.Header) != 8 || !strings.HasPrefix(l.Subject, "hello  Bcc: mallory@evil.example") {
@@ -161,7 +161,7 @@ func TestSend_rejectsInvalidAddresses(t *testing.T) {
 	l := testMessage()
 	l.ID = "a>\r\nBcc: x"
 	if err := s.Send(t.Context(), l); !errors.Is(err, mail.ErrRejected) {
-		t.Errorf("a bad id: %v", err)
+		t.Errorf("invalid ID: %v", err)
 	}
 }
 
@@ -187,11 +187,11 @@ func TestSend_reportsFailuresWithoutPersonalData(t *testing.T) {
 		rejected bool
 		want     string
 	}{
-		"unknown person":    {mail.Config{Security: mail.None, Server: plain(replyWith(550))}, "", true, "550 5.1.1"},
-		"come back later":   {mail.Config{Security: mail.None, Server: plain(replyWith(450))}, "", false, "450 4.1.1"},
-		"nobody listens":    {mail.Config{Security: mail.None, Server: closedAddress(t)}, "", false, "reach the mail server"},
-		"no STARTTLS":       {mail.Config{Security: mail.StartTLS, Server: plain(nil)}, "", false, "STARTTLS"},
-		"unknown authority": {mail.Config{Security: mail.StartTLS, Server: serve(t, unnamed, false)}, "", false, "certificate"},
+		"unknown recipient":  {mail.Config{Security: mail.None, Server: plain(replyWith(550))}, "", true, "550 5.1.1"},
+		"temporary failure":  {mail.Config{Security: mail.None, Server: plain(replyWith(450))}, "", false, "450 4.1.1"},
+		"connection refused": {mail.Config{Security: mail.None, Server: closedAddress(t)}, "", false, "reach the mail server"},
+		"no STARTTLS":        {mail.Config{Security: mail.StartTLS, Server: plain(nil)}, "", false, "STARTTLS"},
+		"unknown authority":  {mail.Config{Security: mail.StartTLS, Server: serve(t, unnamed, false)}, "", false, "certificate"},
 		"wrong password": {mail.Config{Security: mail.StartTLS, RootCAs: pool, Server: serve(t, locked, false), Username: "u",
 			Password: seal.NewSecret("p4ssword")}, "", false, "authenticate at the mail server: the mail server answers 535"},
 		"ASCII only": {mail.Config{Security: mail.None, Server: serve(t, ascii, false)}, "rösa@acme.example", true, "ASCII"},
@@ -203,10 +203,10 @@ func TestSend_reportsFailuresWithoutPersonalData(t *testing.T) {
 			}
 			err := newSender(t, tc.config).Send(t.Context(), l)
 			if err == nil || errors.Is(err, mail.ErrRejected) != tc.rejected || !strings.Contains(err.Error(), tc.want) {
-				t.Errorf("error is %v, want %q, refused %t", err, tc.want, tc.rejected)
+				t.Errorf("error is %v, want %q, rejected %t", err, tc.want, tc.rejected)
 			}
 			if err != nil && (strings.Contains(err.Error(), "rosa") || strings.Contains(err.Error(), "p4ssword")) {
-				t.Errorf("the error names a person or a secret: %v", err)
+				t.Errorf("the error contains a name or a secret: %v", err)
 			}
 		})
 	}
@@ -266,7 +266,7 @@ func TestNew_rejectsInvalidConfig(t *testing.T) {
 	for name, change := range map[string]func(*mail.Config){
 		"no port":               func(c *mail.Config) { c.Server = "mail.example.com" },
 		"no host":               func(c *mail.Config) { c.Server = ":25" },
-		"unknown protection":    func(c *mail.Config) { c.Security = "tls" },
+		"unknown security mode": func(c *mail.Config) { c.Security = "tls" },
 		"no sender":             func(c *mail.Config) { c.From = "" },
 		"two senders":           func(c *mail.Config) { c.From = "a@x.example, b@x.example" },
 		"password in the clear": func(c *mail.Config) { c.Security, c.Username = mail.None, "u" },
@@ -293,7 +293,7 @@ func FuzzLetter(f *testing.F) {
 		letters := sink.Messages()
 		if err != nil && len(letters) != 0 || err == nil && (len(letters) != 1 || len(letters[0].Header) != 8 ||
 			!slices.Equal(letters[0].To, []string{to})) {
-			t.Errorf("%v, came %+v", err, letters)
+			t.Errorf("%v, received %+v", err, letters)
 		}
 	})
 }
@@ -320,11 +320,11 @@ func TestSend_classifiesResponses(t *testing.T) {
 		}}
 		err := newSender(t, mail.Config{Security: mail.None, Server: serve(t, sink.Server(), false)}).Send(t.Context(), testMessage())
 		if err == nil {
-			t.Errorf("%d: taken", tc.code)
+			t.Errorf("%d: the email was accepted", tc.code)
 		}
 		for _, kind := range kinds {
 			if errors.Is(err, kind) != (kind == tc.want) {
-				t.Errorf("%d %v is understood as %v, want %v", tc.code, tc.enhanced, err, tc.want)
+				t.Errorf("%d %v is classified as %v, want %v", tc.code, tc.enhanced, err, tc.want)
 			}
 		}
 	}
@@ -351,6 +351,6 @@ func TestSend_limitsConcurrentConnections(t *testing.T) {
 	}
 	wg.Wait()
 	if n := len(sink.Messages()); n != count || peak.Load() > mail.MaxConnections {
-		t.Errorf("%d letters came over %d connections at once", n, peak.Load())
+		t.Errorf("%d emails arrived over %d concurrent connections", n, peak.Load())
 	}
 }

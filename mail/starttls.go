@@ -37,13 +37,13 @@ func startTLS(conn net.Conn, name string, tlsConfig *tls.Config) (net.Conn, erro
 	}
 	_, extensions, _ = strings.Cut(extensions, "\n") // the first line is the server's name
 	if !strings.Contains("\n"+strings.ToUpper(extensions)+"\n", "\nSTARTTLS\n") {
-		return nil, errors.New("it does not offer STARTTLS")
+		return nil, errors.New("the server does not support STARTTLS")
 	}
 	if _, err := exchange(220, "STARTTLS"); err != nil {
 		return nil, err
 	}
 	if text.R.Buffered() > 0 { // could have been injected by a man in the middle
-		return nil, errors.New("it said something before TLS began")
+		return nil, errors.New("the server sent unexpected data before the TLS handshake")
 	}
 	return &greetedConn{Conn: tls.Client(conn, tlsConfig), greeting: strings.NewReader("220 \r\n")}, nil
 }

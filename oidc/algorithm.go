@@ -74,7 +74,7 @@ func (s *Service) recordOfferedAlgorithm(ctx context.Context, connection *direct
 		Payload: &command.OfferAlgorithm{Connection: connection.ID, Algorithm: algorithm},
 	})
 	if err != nil {
-		s.deps.Logger.WarnContext(ctx, "an algorithm that was offered was not noted",
+		s.deps.Logger.WarnContext(ctx, "failed to record the offered signing algorithm",
 			slog.String("connection", string(connection.ID)), slog.Any("error", err))
 	}
 }

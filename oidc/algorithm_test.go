@@ -20,7 +20,7 @@ func (f *flow) storedConnection() *directory.Connection {
 	f.t.Helper()
 	conn, ok := f.FSM.View().Connection(connection)
 	if !ok {
-		f.t.Fatal("the connection is gone")
+		f.t.Fatal("connection not found")
 	}
 	return conn
 }
@@ -40,7 +40,7 @@ func (f *flow) setAlgorithms(alg jose.SignatureAlgorithm, advertised ...jose.Sig
 func (f *flow) wantPinned(algorithm, offered string) {
 	f.t.Helper()
 	if conn := f.storedConnection(); conn.Algorithm != algorithm || conn.AlgorithmOffered != offered {
-		f.t.Errorf("the connection keeps to %q, and %q was offered; want %q, %q", conn.Algorithm, conn.AlgorithmOffered, algorithm, offered)
+		f.t.Errorf("pinned and offered algorithms = %q, %q; want %q, %q", conn.Algorithm, conn.AlgorithmOffered, algorithm, offered)
 	}
 }
 
@@ -68,7 +68,7 @@ func TestAlgorithm_isPinnedAtFirstSignIn(t *testing.T) {
 	f.wantSignInRefused("alice@acme.example", ReasonAlgorithmChanged)
 	f.wantPinned("RS256", "ES256")
 	if f.countNotifications(directory.DetailAlgorithmOffered) != 1 || f.storedConnection().Version != before {
-		t.Errorf("%d mails, version %d of %d", f.countNotifications(directory.DetailAlgorithmOffered), f.storedConnection().Version, before)
+		t.Errorf("%d emails and version %d, want 1 email and version %d", f.countNotifications(directory.DetailAlgorithmOffered), f.storedConnection().Version, before)
 	}
 	f.setAlgorithms(jose.RS256, jose.RS256, jose.ES256, jose.PS256)
 	f.mustSignIn("alice@acme.example")
@@ -83,7 +83,7 @@ func TestAlgorithm_isPinnedAtFirstSignIn(t *testing.T) {
 	f.mustSignIn("alice@acme.example")
 	f.wantPinned("PS256", "")
 	if f.countNotifications(directory.DetailAlgorithmMoved) != 1 {
-		t.Errorf("%d mails", f.countNotifications(directory.DetailAlgorithmMoved))
+		t.Errorf("got %d emails, want 1", f.countNotifications(directory.DetailAlgorithmMoved))
 	}
 	f.putConnection(flowSecret, "")
 	f.wantPinned("PS256", "")
@@ -128,7 +128,7 @@ func TestAlgorithm_followsAdvertisedChangeImmediately(t *testing.T) {
 	f.mustSignIn("alice@acme.example")
 	f.wantPinned("ES256", "")
 	if n := f.provider.Count(oidctest.EndpointDiscovery); n != 1 {
-		t.Errorf("the discovery document was asked for %d times", n)
+		t.Errorf("the discovery document was fetched %d times, want 1", n)
 	}
 	// The IdP switches algorithms without advertising the new one.
 	if err := f.provider.SetAlgorithm(jose.RS256); err != nil {
@@ -140,7 +140,7 @@ func TestAlgorithm_followsAdvertisedChangeImmediately(t *testing.T) {
 		f.wantSignInRefused("alice@acme.example", ReasonTokenAlgorithm)
 	}
 	if n := f.provider.Count(oidctest.EndpointDiscovery); n > 1 {
-		t.Errorf("the discovery document was asked for %d times", n)
+		t.Errorf("the discovery document was fetched %d times, want at most 1", n)
 	}
 	f.wantPinned("ES256", "")
 }
@@ -214,7 +214,7 @@ func TestAlgorithm_pinAppliesToLogoutTokens(t *testing.T) {
 
 // When two first sign-ins finish concurrently, one of them pins the algorithm and the other is checked against it.
 func TestAlgorithm_concurrentFirstSignInsPinOnce(t *testing.T) {
-	for name, second := range map[string]jose.SignatureAlgorithm{"of one algorithm": jose.RS256, "of two": jose.ES256} {
+	for name, second := range map[string]jose.SignatureAlgorithm{"same algorithm": jose.RS256, "different algorithms": jose.ES256} {
 		t.Run(name, func(t *testing.T) {
 			f := newFlow(t, command.SecondLevel)
 			f.addAlice(nil)
@@ -246,7 +246,7 @@ func TestAlgorithm_concurrentFirstSignInsPinOnce(t *testing.T) {
 				case <-arrived:
 				case err := <-ended:
 					close(both)
-					t.Fatalf("refused at once: %v", err)
+					t.Fatalf("refused before reaching the ledger: %v", err)
 				}
 			}
 			finish(alice)
@@ -270,7 +270,7 @@ func TestAlgorithm_concurrentFirstSignInsPinOnce(t *testing.T) {
 				t.Errorf("%d sessions", n)
 			}
 			if conn := f.storedConnection(); conn.Algorithm == "" || (conn.AlgorithmOffered != "") != (refused > 0) {
-				t.Errorf("the connection keeps to %q, %q was offered", conn.Algorithm, conn.AlgorithmOffered)
+				t.Errorf("pinned algorithm = %q, offered algorithm = %q", conn.Algorithm, conn.AlgorithmOffered)
 			}
 		})
 	}

@@ -120,6 +120,6 @@ func TestNewSigningKey_sealsPrivateKey(t *testing.T) {
 	otherCluster := testIdentity()
 	otherCluster.Cluster = "cluster-2"
 	if _, err := ring.Open(SigningKeyPlace(otherCluster, key.ID), key.Private); err == nil {
-		t.Error("the key opens in another cluster")
+		t.Error("the key can be decrypted in another cluster")
 	}
 }

@@ -40,7 +40,7 @@ func (f *flow) downloadCertificate() *x509.Certificate {
 	}
 	block, rest := pem.Decode(text)
 	if block == nil || block.Type != "CERTIFICATE" || len(rest) != 0 {
-		f.t.Fatalf("not one certificate:\n%s", text)
+		f.t.Fatalf("want exactly one certificate, got:\n%s", text)
 	}
 	certificate, err := x509.ParseCertificate(block.Bytes)
 	if err != nil {
@@ -71,10 +71,10 @@ func TestClientCertificate(t *testing.T) {
 	}
 	f.restart()
 	if !f.downloadCertificate().Equal(certificate) {
-		t.Error("another node has another certificate")
+		t.Error("the certificate changed after a restart")
 	}
 	if keys, err := f.service.ClientKeys(t.Context()); err != nil || strings.Contains(string(keys), id) {
-		t.Errorf("providers that fetch keys are given one that signs nothing for them: %s, %v", keys, err)
+		t.Errorf("the published key set must not include the certificate's key: %s, %v", keys, err)
 	}
 
 	credentials, refusal := f.service.clientCredentials(t.Context(), entra, meta)
@@ -133,17 +133,17 @@ func TestExchange_triesBothCertificatesDuringRotation(t *testing.T) {
 	exchangeCode("", 1)
 	const older = "domicile_oidc_older_certificate_total"
 	if f.counterValue(older) != 0 {
-		t.Error("the only certificate counts as the older one")
+		t.Error("the only certificate was counted as an older one")
 	}
 	f.addSigningKey(directory.KeyCertificate)
 	if f.downloadCertificate().Equal(uploaded) {
-		t.Fatal("owners are given the old certificate")
+		t.Fatal("the download still returns the old certificate")
 	}
 	exchangeCode("", 1) // the connection predates the new certificate, so the old one is tried first
 	f.restart()
 	exchangeCode("", 1) // the same holds after a restart
 	if n := f.counterValue("domicile_oidc_previous_secret_total"); n != 0 || f.counterValue(older) != 1 {
-		t.Errorf("%v older secrets and %v older certificates are counted", n, f.counterValue(older))
+		t.Errorf("previous secret count = %v, older certificate count = %v; want 0, 1", n, f.counterValue(older))
 	}
 	f.uploadCertificate(f.downloadCertificate())
 	exchangeCode("", 2)
@@ -152,7 +152,7 @@ func TestExchange_triesBothCertificatesDuringRotation(t *testing.T) {
 	exchangeCode("", 2)
 	exchangeCode("", 1)
 	if f.counterValue(older) != 3 {
-		t.Errorf("%v older certificates are counted", f.counterValue(older))
+		t.Errorf("older certificate count = %v, want 3", f.counterValue(older))
 	}
 	f.uploadCertificate(f.downloadCertificate())
 	entra.ID, entra.Created = "younger", directory.Time(f.Now().UnixMicro())

@@ -11,7 +11,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-var errClaims = errors.New("claims are not one well-formed JSON object")
+var errClaims = errors.New("claims must be a single well-formed JSON object")
 
 // claimSet holds the members of a JSON object, keyed by their exact names. Decoding into a struct would be unsafe:
 // encoding/json matches "SUB" and "ſub" to "sub", and lets the last duplicate win.

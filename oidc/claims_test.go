@@ -29,12 +29,12 @@ func TestClaimSet_checksValueTypes(t *testing.T) {
 	}
 	for _, name := range []string{"sub", "iss", "azp", "absent", "exp"} {
 		if _, ok := claims.stringClaim(name); name != "exp" && ok {
-			t.Errorf("%s is a text", name)
+			t.Errorf("%s was accepted as a string", name)
 		}
 	}
 	for _, name := range []string{"exp", "nbf", "auth_time", "absent", "iss"} {
 		if _, ok := claims.numericDate(name); ok {
-			t.Errorf("%s is a time", name)
+			t.Errorf("%s was accepted as a NumericDate", name)
 		}
 	}
 	if at, ok := claims.numericDate("iat"); !ok || at != 1 {
@@ -44,10 +44,10 @@ func TestClaimSet_checksValueTypes(t *testing.T) {
 		t.Errorf("aud %v", audience)
 	}
 	if value, present := claims.boolClaim("email_verified"); !value || !present {
-		t.Error("email_verified as a text")
+		t.Error("email_verified was not accepted as a string")
 	}
 	if value, present := claims.boolClaim("hd"); value || !present {
-		t.Error("a text that is not a truth value counts as no")
+		t.Error("a non-boolean string should count as present and false")
 	}
 }
 

@@ -102,7 +102,7 @@ func TestRefreshProviders_skipsRedundantWrites(t *testing.T) {
 	stored, ok := f.FSM.View().Provider(issuer)
 	if !ok || !strings.Contains(stored.Metadata.Text, issuer) || !strings.Contains(stored.Keys.Text, `"keys"`) || stored.Metadata.Fetched == 0 ||
 		stored.Keys.Fetched == 0 {
-		t.Fatalf("the ledger keeps %+v", stored)
+		t.Fatalf("stored provider = %+v", stored)
 	}
 	f.restart()
 	refresh() // another node, a moment later
@@ -123,7 +123,7 @@ func TestRefreshProviders_skipsRedundantWrites(t *testing.T) {
 		t.Errorf("after a rotation: %d after %d", got, start)
 	}
 	if f.counterValue("domicile_oidc_endpoints_moved_total") != 0 {
-		t.Error("an endpoint moved")
+		t.Error("an endpoint change was counted unexpectedly")
 	}
 	f.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.DiscoveryForeign}})
 	f.Advance(2 * time.Hour)
@@ -152,7 +152,7 @@ func TestRefreshProviders(t *testing.T) {
 		t.Errorf("%v", err)
 	}
 	if f.counterValue("domicile_oidc_provider_refreshes_total") != 2 {
-		t.Error("not counted")
+		t.Error("the refreshes were not counted")
 	}
 	canceled, cancel := context.WithCancel(t.Context())
 	cancel()
@@ -184,7 +184,7 @@ func TestRun(t *testing.T) {
 			break
 		}
 		if time.Now().After(deadline) {
-			t.Fatal("nothing was kept")
+			t.Fatal("timed out waiting for the documents to be stored")
 		}
 		time.Sleep(time.Millisecond)
 	}

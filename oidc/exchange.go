@@ -80,10 +80,10 @@ func (s *Service) recordAcceptedCredential(ctx context.Context, connection *dire
 	case !credential.previous:
 	case credential.assertion == "":
 		s.deps.Metrics.previousSecret.Inc()
-		s.deps.Logger.WarnContext(ctx, "the identity provider takes the previous client secret only", id)
+		s.deps.Logger.WarnContext(ctx, "the identity provider accepts only the previous client secret", id)
 	default:
 		s.deps.Metrics.olderCertificate.Inc()
-		s.deps.Logger.InfoContext(ctx, "the identity provider takes our older certificate, and may not have the newest", id)
+		s.deps.Logger.InfoContext(ctx, "the identity provider accepted the older client certificate and may not have the newest one", id)
 	}
 }
 

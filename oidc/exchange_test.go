@@ -27,7 +27,7 @@ func TestFlow_fallsBackToPreviousSecret(t *testing.T) {
 	}
 	f.mustSignIn("alice@acme.example")
 	if n := f.provider.Count(oidctest.EndpointToken); n != 3 {
-		t.Errorf("%d requests: the secret that works does not come first", n)
+		t.Errorf("%d requests; the secret that worked should be tried first", n)
 	}
 	// The IdP is updated with the new secret.
 	f.provider.SetClient(oidctest.Client{ID: "client", Secret: "a newer secret"})
@@ -55,12 +55,12 @@ func TestRejectsSecrets(t *testing.T) {
 		faults           []oidctest.Fault
 		wantNewest, all  bool
 	}{
-		"the newest is wrong":   {"wrong", flowSecret, nil, true, false},
-		"the newest works":      {flowSecret, "before", nil, false, false},
-		"both are wrong":        {"wrong", "wrong, too", nil, true, true},
-		"the only one is wrong": {"wrong", "", nil, true, true},
-		"the only one works":    {flowSecret, "", nil, false, false},
-		"the provider is silly": {"wrong", flowSecret, []oidctest.Fault{oidctest.TokenClient}, true, true},
+		"the newest is wrong":     {"wrong", flowSecret, nil, true, false},
+		"the newest works":        {flowSecret, "before", nil, false, false},
+		"both are wrong":          {"wrong", "wrong, too", nil, true, true},
+		"the only one is wrong":   {"wrong", "", nil, true, true},
+		"the only one works":      {flowSecret, "", nil, false, false},
+		"IdP rejects all clients": {"wrong", flowSecret, []oidctest.Fault{oidctest.TokenClient}, true, true},
 	} {
 		f.putConnection(c.newest, c.previous)
 		f.provider.Script(oidctest.Faults{Lasting: c.faults})
@@ -80,7 +80,7 @@ func TestFlow_remembersWorkingSecretAfterCodeIsInvalidated(t *testing.T) {
 	f.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.CodeBurned}})
 	f.wantSignInRefused("alice@acme.example", ReasonCodeSpent)
 	if ReasonCodeSpent.Class() != ClassExpired {
-		t.Error("the person is not told to start again")
+		t.Error("the user is not prompted to start again")
 	}
 	f.mustSignIn("alice@acme.example")
 	f.restart() // each node has to learn the order separately
@@ -142,7 +142,7 @@ func TestClassifyExchangeError(t *testing.T) {
 		}
 	}
 	if classifyExchangeError(&directory.Connection{}, nil) != nil {
-		t.Error("no error is a refusal")
+		t.Error("got a refusal for a nil error")
 	}
 }
 

@@ -91,7 +91,7 @@ func (f *flow) handleRequest(w http.ResponseWriter, r *http.Request) {
 	select {
 	case f.callbacks <- Callback{Connection: directory.ConnectionID(id), Values: r.Form, UserAgent: flowAgent, Address: "192.0.2.7"}:
 	default:
-		f.t.Error("a browser came back twice")
+		f.t.Error("received a second callback")
 	}
 }
 
@@ -148,7 +148,7 @@ func (f *flow) runUntilCallback(request StartRequest, email string) (Redirect, C
 		callback.Cookies = []*http.Cookie{{Name: redirect.CookieName, Value: redirect.CookieValue}}
 		return redirect, callback
 	default:
-		f.t.Fatalf("the provider did not send %s back", email)
+		f.t.Fatalf("the IdP did not redirect %s back", email)
 		return redirect, Callback{}
 	}
 }
@@ -169,7 +169,7 @@ func (f *flow) mustSignIn(email string) *directory.Session {
 	}
 	session, ok := f.FSM.View().Session(seal.HashToken(result.SessionToken.Reveal()))
 	if !ok {
-		f.t.Fatal("there is no session")
+		f.t.Fatal("session not found")
 	}
 	return session
 }
@@ -195,7 +195,7 @@ func (f *flow) flushDocuments() { f.service.providers.Flush(context.Background()
 func (f *flow) organization() *state.Organization {
 	o, ok := f.FSM.View().Organization(acme)
 	if !ok {
-		f.t.Fatal("the organization is gone")
+		f.t.Fatal("the organization no longer exists")
 	}
 	return o
 }
@@ -246,7 +246,7 @@ func TestFlow_appliesConnectionSettings(t *testing.T) {
 		}
 	}
 	if !redirect.CrossSite {
-		t.Error("the cookie would not come with a form of another site")
+		t.Error("the cookie would not be sent with a cross-site form post")
 	}
 	result, err := f.service.Finish(t.Context(), callback)
 	if err != nil {
@@ -255,7 +255,7 @@ func TestFlow_appliesConnectionSettings(t *testing.T) {
 	session, _ := f.FSM.View().Session(seal.HashToken(result.SessionToken.Reveal()))
 	if session.ProviderSID == "" || session.Context != "phrh" || strings.Join(session.Methods, " ") != "pwd" ||
 		session.Authed == 0 || session.Subject != "sub-alice" || session.Agent != "Firefox on Linux" || session.Address != "192.0.2.7" {
-		t.Errorf("the session keeps %+v", session)
+		t.Errorf("session = %+v", session)
 	}
 
 	for _, fault := range []oidctest.Fault{oidctest.AuthTimeMissing, oidctest.AuthTimeOld} {
@@ -282,7 +282,7 @@ func TestFlow_omitsOptionalParametersByDefault(t *testing.T) {
 		}
 	}
 	if redirect.CrossSite {
-		t.Error("the cookie is for other sites too")
+		t.Error("the cookie is unexpectedly marked as cross-site")
 	}
 	f.mustSignIn("alice@acme.example")
 }
@@ -354,7 +354,7 @@ func TestFlow_supportsProviderInitiatedSignIn(t *testing.T) {
 	_, err = f.service.Start(t.Context(), StartRequest{Issuer: f.provider.Issuer()})
 	f.wantRefusal(err, ReasonNoConnection)
 	if _, err := f.service.Start(t.Context(), StartRequest{Connection: connection, Issuer: f.provider.Issuer()}); err != nil {
-		t.Errorf("by the connection: %v", err)
+		t.Errorf("start by connection ID: %v", err)
 	}
 	// An unsolicited callback is refused before any request to the IdP.
 	before := f.provider.Count(oidctest.EndpointToken)
@@ -380,7 +380,7 @@ func TestFlow_acceptsCallbackOnlyAtConfiguredRedirectURI(t *testing.T) {
 	f.putConnection(flowSecret, "")
 	redirect, shared := f.runUntilCallback(StartRequest{Connection: connection}, "alice@acme.example")
 	if got := parseQuery(t, redirect.URL).Get("redirect_uri"); got != f.server.URL+"/signin-oidc" || shared.Connection != "" {
-		t.Errorf("redirect URI %q, came back to %q", got, shared.Connection)
+		t.Errorf("redirect URI = %q, callback connection = %q", got, shared.Connection)
 	}
 	misdirected := shared
 	misdirected.Connection = connection
@@ -403,6 +403,6 @@ func TestFlow_acceptsCallbackOnlyAtConfiguredRedirectURI(t *testing.T) {
 	_, err = f.service.Finish(t.Context(), late)
 	f.wantRefusal(err, ReasonConnectionChanged)
 	if refusal := err.(*Refusal); refusal.Connection != connection {
-		t.Errorf("another try would be through %q", refusal.Connection)
+		t.Errorf("a retry would use connection %q", refusal.Connection)
 	}
 }

@@ -9,7 +9,7 @@ func FuzzCheckForm(f *testing.F) {
 	f.Fuzz(func(t *testing.T, raw string) {
 		alg, _, refusal := checkTokenFormat(raw, []string{"ES256", "RS256"})
 		if refusal == nil && alg != "ES256" && alg != "RS256" {
-			t.Errorf("%q passes with %q", raw, alg)
+			t.Errorf("%q was accepted with algorithm %q", raw, alg)
 		}
 	})
 }

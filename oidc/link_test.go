@@ -47,8 +47,8 @@ func TestMatchUser(t *testing.T) {
 		{"link wins over everything", identity{subject: "sub-linked", external: "E7", usernames: []string{"mail"}}, "linked@acme.example", ""},
 		{"externalId", identity{external: "E7"}, "ext", ""},
 		{"externalId in another letter case", identity{external: "e7"}, "", ReasonNotProvisioned},
-		{"externalId is no number", identity{external: "7"}, "", ReasonNotProvisioned},
-		{"externalId of two", identity{external: "TWIN"}, "", ReasonNotProvisioned},
+		{"externalId is not compared numerically", identity{external: "7"}, "", ReasonNotProvisioned},
+		{"externalId shared by two users", identity{external: "TWIN"}, "", ReasonNotProvisioned},
 		{"externalId of an invited user", identity{external: "INVITED"}, "", ReasonNotProvisioned},
 		{"externalId of the root user", identity{external: "ROOT"}, "", ReasonNotProvisioned},
 		{"externalId of a linked user: the provider's subject has changed", identity{external: "MOVED"}, "moved", ""},
@@ -67,19 +67,19 @@ func TestMatchUser(t *testing.T) {
 		{"second address, second domain", verified("second@acme.test"), "mail", ""},
 		{"address is the userName", verified("name@acme.example"), "Name@acme.example", ""},
 		{"address that is not verified", identity{email: "mail@acme.example"}, "", ReasonNotProvisioned},
-		{"address of two", verified("shared@acme.example"), "", ReasonNotProvisioned},
+		{"address shared by two users", verified("shared@acme.example"), "", ReasonNotProvisioned},
 		{"address of an invited user", verified("guest@acme.example"), "guest@acme.example", ""},
 		{"name of an invited user", named("guest@acme.example"), "", ReasonNotProvisioned},
-		{"name of an invited user of elsewhere", identity{usernames: []string{"guest@elsewhere.example"}, email: "mallory@acme.example", emailVerified: true}, "", ReasonNotProvisioned},
-		{"name of a newcomer", named("newcomer"), "", ReasonNotProvisioned},
-		{"address of a newcomer", verified("newcomer@acme.example"), "newcomer", ""},
+		{"name of an invited user in a foreign domain", identity{usernames: []string{"guest@elsewhere.example"}, email: "mallory@acme.example", emailVerified: true}, "", ReasonNotProvisioned},
+		{"name of a just-in-time user", named("newcomer"), "", ReasonNotProvisioned},
+		{"address of a just-in-time user", verified("newcomer@acme.example"), "newcomer", ""},
 		{"address of a linked user", verified("linked@acme.example"), "", ReasonLinkConflict},
 		{"address in a foreign domain", verified("abroad@elsewhere.example"), "", ReasonNotProvisioned},
-		{"address of the root user", verified("root@acme.example"), "", ReasonNotProvisioned},
+		{"email address of the root user", verified("root@acme.example"), "", ReasonNotProvisioned},
 		{"address of an inactive user", verified("gone@acme.example"), "", ReasonInactive},
 		{"shared issuer, own domain", identity{shared: true, domain: "acme.example", external: "E7"}, "ext", ""},
 		{"shared issuer, linked, own domain", identity{subject: "sub-linked", shared: true, domain: "acme.test"}, "linked@acme.example", ""},
-		{"shared issuer, linked, has left", identity{subject: "sub-linked", shared: true}, "", ReasonForeignAccount},
+		{"shared issuer, linked, left the organization", identity{subject: "sub-linked", shared: true}, "", ReasonForeignAccount},
 		{"shared issuer, no domain", identity{shared: true, external: "E7"}, "", ReasonForeignAccount},
 		{"shared issuer, foreign domain", identity{shared: true, domain: "elsewhere.example", external: "E7"}, "", ReasonForeignAccount},
 		{"shared issuer, look-alike of the domain", identity{shared: true, domain: "\uff41cme.example", external: "E7"}, "", ReasonForeignAccount},
@@ -130,18 +130,18 @@ func TestMatchUser_trustsConnectionOnlyForItsDomains(t *testing.T) {
 		id   identity
 		want string
 	}{
-		"address, its own":                    {"subsidiary", verified("guest@acme.test"), "guest@acme.test"},
-		"address, the other's":                {"subsidiary", verified("guest@acme.example"), ""},
-		"address, not proved":                 {"subsidiary", verified("unproved@unproved.example"), ""},
-		"address, proved by another provider": {"subsidiary", verified("moved@acme.test"), ""},
-		"name, its own":                       {"subsidiary", named("ida@acme.test"), "ida@acme.test"},
-		"name, the other's":                   {"subsidiary", named("Boss@acme.example"), ""},
-		"name, in nobody's domain":            {"subsidiary", named("upn@acme.onmicrosoft.com"), "upn@acme.onmicrosoft.com"},
-		"externalId":                          {"subsidiary", identity{external: "EXT"}, "boss@acme.example"},
-		"address, no other's":                 {connection, verified("guest@acme.example"), "guest@acme.example"},
-		"address that the subsidiary is for":  {connection, verified("guest@acme.test"), ""},
-		"name that the subsidiary is for":     {connection, named("ida@acme.test"), ""},
-		"name, no other's":                    {connection, named("boss@acme.example"), "boss@acme.example"},
+		"address in own domain":                  {"subsidiary", verified("guest@acme.test"), "guest@acme.test"},
+		"address in parent's domain":             {"subsidiary", verified("guest@acme.example"), ""},
+		"address in unverified domain":           {"subsidiary", verified("unproved@unproved.example"), ""},
+		"address linked to another IdP":          {"subsidiary", verified("moved@acme.test"), ""},
+		"name in own domain":                     {"subsidiary", named("ida@acme.test"), "ida@acme.test"},
+		"name in parent's domain":                {"subsidiary", named("Boss@acme.example"), ""},
+		"name in unclaimed domain":               {"subsidiary", named("upn@acme.onmicrosoft.com"), "upn@acme.onmicrosoft.com"},
+		"externalId":                             {"subsidiary", identity{external: "EXT"}, "boss@acme.example"},
+		"parent: address in own domain":          {connection, verified("guest@acme.example"), "guest@acme.example"},
+		"parent: address in subsidiary's domain": {connection, verified("guest@acme.test"), ""},
+		"parent: name in subsidiary's domain":    {connection, named("ida@acme.test"), ""},
+		"parent: name in own domain":             {connection, named("boss@acme.example"), "boss@acme.example"},
 	} {
 		conn, _ := o.Connection(test.via)
 		test.id.issuer, test.id.subject = conn.Issuer, "sub-unknown"
@@ -152,7 +152,7 @@ func TestMatchUser_trustsConnectionOnlyForItsDomains(t *testing.T) {
 		if test.id.emailVerified && test.want == "" {
 			test.id.email = "new-" + test.id.email
 			if _, refusal := jitUserFields(o, conn, &test.id); (refusal == nil) != (test.id.email == "new-moved@acme.test") {
-				t.Errorf("%s: a newcomer: %v", name, refusal)
+				t.Errorf("%s: just-in-time user: %v", name, refusal)
 			}
 		}
 	}
@@ -196,7 +196,7 @@ func TestFindConnection(t *testing.T) {
 	}
 	put("subsidiary", false, "acme.test")
 	if got, _ := findConnection(l.FSM.View(), StartRequest{Email: "a@acme.test"}); got.ID != connection {
-		t.Errorf("while it is off: %+v", got)
+		t.Errorf("with the subsidiary's connection disabled: got %+v", got)
 	}
 }
 

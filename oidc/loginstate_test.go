@@ -21,7 +21,7 @@ func FuzzLoginState(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		if state, ok := s.openState(text); ok && state != want {
-			t.Errorf("%q opens as %+v", text, state)
+			t.Errorf("%q decrypts to %+v", text, state)
 		}
 	})
 }

@@ -205,7 +205,7 @@ func logoutOutcomes() map[logoutMethod][]string {
 func newLogoutCounter() *prometheus.CounterVec {
 	counter := prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "domicile_oidc_logouts_total",
-		Help: "Logouts, by means (the person's browser and its return, back channel, front channel, revocation) and outcome: ok or the reason of the refusal.",
+		Help: "Logouts, by method (browser, return from the identity provider, back channel, front channel or revocation) and outcome (ok or the refusal reason).",
 	}, []string{"how", "outcome"})
 	for method, outcomes := range logoutOutcomes() {
 		for _, outcome := range append(outcomes, "ok") {
@@ -227,6 +227,6 @@ func (s *Service) reportLogout(ctx context.Context, method logoutMethod, id dire
 		s.logRefusal(ctx, "logout refused", refusal, id)
 		return refusal
 	}
-	s.deps.Logger.InfoContext(ctx, "provider ended sessions", slog.String("how", string(method)), slog.String("connection", string(id)))
+	s.deps.Logger.InfoContext(ctx, "identity provider ended sessions", slog.String("how", string(method)), slog.String("connection", string(id)))
 	return nil
 }

@@ -27,38 +27,38 @@ type Metrics struct {
 func NewMetrics(reg prometheus.Registerer) *Metrics {
 	checks := prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "domicile_session_checks_total",
-		Help: "Session checks, by outcome: ok, refused (unknown, expired or ended) or unavailable (node cut off).",
+		Help: "Session checks, by outcome: ok, refused (the session is unknown, expired or ended) or unavailable (the node is cut off from the cluster).",
 	}, []string{"outcome"})
 	touches := prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "domicile_session_uses_total",
-		Help: "Uses of sessions to note in the ledger, by outcome: written or dropped.",
+		Help: "Session activity updates for the ledger, by outcome: written or dropped.",
 	}, []string{"outcome"})
 	m := &Metrics{
 		starts: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "domicile_signin_starts_total",
-			Help: "Sign-ins begun, by outcome: ok or the reason why not.",
+			Help: "Sign-ins started, by outcome: ok or the refusal reason.",
 		}, []string{"outcome"}),
 		signins: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "domicile_signins_total",
-			Help: "Callbacks of identity providers, by outcome: ok or the reason of the refusal.",
+			Help: "Callbacks from identity providers, by outcome: ok or the refusal reason.",
 		}, []string{"outcome"}),
 		logouts:   newLogoutCounter(),
 		providers: provider.NewMetrics(reg),
 		previousSecret: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "domicile_oidc_previous_secret_total",
-			Help: "Exchanges of a code that succeeded with the previous client secret only: a rotation that is not finished.",
+			Help: "Code exchanges that succeeded only with the previous client secret, which indicates an unfinished rotation.",
 		}),
 		olderCertificate: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "domicile_oidc_older_certificate_total",
-			Help: "Exchanges of a code with the older of two certificates of ours, which the provider still takes.",
+			Help: "Code exchanges in which the identity provider accepted the older of the two client certificates.",
 		}),
 		created: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "domicile_oidc_just_in_time_users_total",
-			Help: "Users that were made when they signed in.",
+			Help: "Users created just in time at sign-in.",
 		}),
 		recorded: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "domicile_signin_refusals_recorded_total",
-			Help: "Refused sign-ins for the organizations' logs, by outcome: written, folded (counted in the row of one alike) or dropped.",
+			Help: "Refused sign-ins submitted to the organizations' sign-in logs, by outcome: written, folded (merged into a similar entry) or dropped.",
 		}, []string{"outcome"}),
 		touchesWritten:   touches.WithLabelValues("written"),
 		touchesDropped:   touches.WithLabelValues("dropped"),

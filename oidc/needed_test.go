@@ -18,7 +18,7 @@ func (f *flow) wantLogged(substrings ...string) {
 	lines := strings.Split(strings.TrimSpace(f.logs.String()), "\n")
 	for _, text := range substrings {
 		if !strings.Contains(lines[len(lines)-1], text) {
-			f.t.Errorf("the log does not say %s: %s", text, lines[len(lines)-1])
+			f.t.Errorf("the log does not contain %s: %s", text, lines[len(lines)-1])
 		}
 	}
 }
@@ -41,7 +41,7 @@ func TestUserinfo_isFetchedOnlyWhenNeeded(t *testing.T) {
 	f.addUser(directory.SourceSCIM, "bob", "sub-bob", true)
 	f.mustSignIn("bob@acme.example") // matched by externalId
 	if n := f.provider.Count(oidctest.EndpointUserinfo); n != 0 {
-		t.Errorf("userinfo was asked %d times", n)
+		t.Errorf("the UserInfo endpoint was called %d times, want 0", n)
 	}
 }
 
@@ -194,7 +194,7 @@ func TestStart_distinguishesMalformedResponseFromOutage(t *testing.T) {
 // SCIM externalId matches the new subject, or after an owner deletes the old link.
 func TestLink_relinksRecreatedAccount(t *testing.T) {
 	newSubject := oidctest.Faults{Lasting: []oidctest.Fault{oidctest.SubOther}}
-	t.Run("SCIM says so", func(t *testing.T) {
+	t.Run("externalId matches", func(t *testing.T) {
 		f := newFlow(t, command.SecondLevel)
 		f.addAccount("sub-alice", "alice@acme.example", nil)
 		f.addUser(directory.SourceSCIM, "alice@acme.example", "another-subject", true, "alice@acme.example")
@@ -204,12 +204,12 @@ func TestLink_relinksRecreatedAccount(t *testing.T) {
 			t.Errorf("signed in as %+v", now)
 		}
 		if _, open := f.FSM.View().Session(before.Hash); open {
-			t.Error("the account that is no more has a session")
+			t.Error("the old account still has a session")
 		}
 		f.provider.Script(oidctest.Faults{})
 		f.wantSignInRefused("alice@acme.example", ReasonLinkConflict) // sign-in with the old account
 	})
-	t.Run("the owner says so", func(t *testing.T) {
+	t.Run("owner deletes the link", func(t *testing.T) {
 		f := newFlow(t, command.SecondLevel)
 		f.addAlice(nil)
 		f.mustSignIn("alice@acme.example")
@@ -232,9 +232,9 @@ func TestLink_followsReassignedExternalID(t *testing.T) {
 		active   bool
 		want     string
 	}{
-		"the one before has another id": {"E-old", true, "new"},
-		"the one before is deactivated": {"", false, "new"},
-		"the one before has no id":      {"", true, "old"},
+		"linked user has another ID": {"E-old", true, "new"},
+		"linked user is deactivated": {"", false, "new"},
+		"linked user has no ID":      {"", true, "old"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newLedger(t)
@@ -257,7 +257,7 @@ func TestLink_followsReassignedExternalID(t *testing.T) {
 				t.Fatalf("%v, %v", user, refusal)
 			}
 			if links := conflictingLinks(o, conn, id, user); (len(links) == 1) != (test.want == "new") {
-				t.Errorf("in the way: %v", links)
+				t.Errorf("conflicting links = %v", links)
 			}
 		})
 	}

@@ -36,12 +36,12 @@ func TestJIT_createsUserOnce(t *testing.T) {
 	}
 	second := f.mustSignIn("New@acme.example")
 	if second.User != session.User || f.counterValue("domicile_oidc_just_in_time_users_total") != 1 {
-		t.Error("the second sign-in made another user")
+		t.Error("the second sign-in created another user")
 	}
 	// The same user is matched again after an owner deletes the link.
 	f.mustApply(&command.DeleteLink{Connection: connection, Issuer: f.provider.Issuer(), Subject: "sub-new"})
 	if f.mustSignIn("New@acme.example").User != session.User {
-		t.Error("the person became somebody else")
+		t.Error("the identity was matched to a different user")
 	}
 }
 
@@ -65,20 +65,20 @@ func TestJIT_refusesIneligibleIdentities(t *testing.T) {
 		{"subdomain", "s2", "x@sub.acme.example", nil, ReasonNewcomerDomain},
 		{"suffix", "s3", "x@evilacme.example", nil, ReasonNewcomerDomain},
 		{"not verified", "s4", "x@acme.example", map[string]any{"email_verified": false}, ReasonNewcomerEmail},
-		{"nothing said", "s5", "x@acme.example", map[string]any{"email_verified": nil}, ReasonNewcomerEmail},
+		{"email_verified missing", "s5", "x@acme.example", map[string]any{"email_verified": nil}, ReasonNewcomerEmail},
 		{"root", "s6", "Root@acme.example", nil, ReasonNewcomerReserved},
 		{"break glass", "s7", "glass@acme.example", nil, ReasonNewcomerReserved},
 		{"named as root", "s8", "x@acme.example", map[string]any{"preferred_username": "root@acme.example"}, ReasonNewcomerReserved},
 		{"two addresses", "s9", "x@acme.example,y@acme.example", nil, ReasonNewcomerDomain},
 		{"look-alike", "s10", "x＠acme.example", nil, ReasonNewcomerDomain},
-		{"externalId of somebody inactive", "E-known", "y@acme.example", nil, ReasonInactive},
-		{"address of somebody inactive", "s11", "inactive@acme.example", nil, ReasonInactive},
+		{"externalId of an inactive user", "E-known", "y@acme.example", nil, ReasonInactive},
+		{"address of an inactive user", "s11", "inactive@acme.example", nil, ReasonInactive},
 		{"deleted: externalId", "E-gone", "z@acme.example", nil, ReasonInactive},
 		{"deleted: address", "s12", "gone@acme.example", nil, ReasonInactive},
 		{"deleted: userName", "s13", "z@acme.example", map[string]any{"preferred_username": "GONE"}, ReasonInactive},
-		{"two have the address", "s14", "twin@acme.example", nil, ReasonNewcomerTaken},
-		{"another identity has the user", "s15", "alice@acme.example", nil, ReasonLinkConflict},
-		{"another identity has the name", "s16", "x@acme.example", map[string]any{"upn": "alice@acme.example"}, ReasonLinkConflict},
+		{"address shared by two users", "s14", "twin@acme.example", nil, ReasonNewcomerTaken},
+		{"address linked to another identity", "s15", "alice@acme.example", nil, ReasonLinkConflict},
+		{"name linked to another identity", "s16", "x@acme.example", map[string]any{"upn": "alice@acme.example"}, ReasonLinkConflict},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			f.t = t
@@ -87,7 +87,7 @@ func TestJIT_refusesIneligibleIdentities(t *testing.T) {
 			f.wantSignInRefused(test.email, test.want)
 			f.provider.RemoveUser(test.subject)
 			if test.want.Class() != ClassNotProvisioned {
-				t.Error("the page tells who exists")
+				t.Error("the error page would reveal whether the user exists")
 			}
 		})
 	}
@@ -118,7 +118,7 @@ func TestJIT_concurrentSignInsCreateOneUser(t *testing.T) {
 	}
 	one, other := <-results, <-results
 	if one.User == nil || other.User == nil || one.User.ID != other.User.ID {
-		t.Error("two users")
+		t.Error("the sign-ins did not resolve to the same user")
 	}
 }
 

@@ -59,7 +59,7 @@ func (r *region) takeFetchCounts() (discovery, keys int) {
 func (r *region) wantFetches(step string, discovery, keys int) {
 	r.t.Helper()
 	if d, k := r.takeFetchCounts(); d != discovery || k != keys {
-		r.t.Errorf("%s: the provider was asked %d times for its discovery document and %d for its keys, want %d and %d", step, d, k, discovery, keys)
+		r.t.Errorf("%s: fetched the discovery document %d times and the keys %d times, want %d and %d", step, d, k, discovery, keys)
 	}
 }
 
@@ -80,7 +80,7 @@ func TestNodes_fetchEachDocumentOnce(t *testing.T) {
 		r.useNode(n).mustSignIn("alice@acme.example")
 		r.flushAllNodes()
 	}
-	r.wantFetches("a key that nobody knew", 0, 1)
+	r.wantFetches("after a key rotation", 0, 1)
 
 	r.Advance(keysFresh + time.Second)
 	for n := range r.nodes {
@@ -109,7 +109,7 @@ func TestNodes_onlyLeaderFetchesInSteadyState(t *testing.T) {
 	}
 	d, k := r.takeFetchCounts()
 	if k < 96 || k > 98 || d < 23 || d > 26 {
-		t.Errorf("in a day the provider was asked %d times for its discovery document and %d for its keys", d, k)
+		t.Errorf("fetched the discovery document %d times and the keys %d times in one day", d, k)
 	}
 	if writes < 118 || writes > 124 {
 		t.Errorf("%d writes", writes)
@@ -127,7 +127,7 @@ func TestNodes_honorCacheControl(t *testing.T) {
 	r.provider.SetCacheControl(oidctest.EndpointDiscovery, "max-age=1") // raised to the minimum of five minutes
 	r.runRefreshJob()
 	r.useNode(1).mustSignIn("alice@acme.example")
-	r.wantFetches("at first", 1, 1)
+	r.wantFetches("initially", 1, 1)
 	if p, _ := r.FSM.View().Provider(r.provider.Issuer()); p.Keys.TTL != 21600_000_000 || p.Metadata.TTL != 300_000_000 {
 		t.Fatalf("the ledger has %+v, %+v", p.Metadata.TTL, p.Keys.TTL)
 	}
@@ -137,16 +137,16 @@ func TestNodes_honorCacheControl(t *testing.T) {
 		r.useNode(1).flushDocuments()
 		r.useNode(0).mustSignIn("alice@acme.example")
 	}
-	r.wantFetches("a discovery document of five minutes", 3, 0)
+	r.wantFetches("discovery document cached for five minutes", 3, 0)
 	for range 20 {
 		r.Advance(15 * time.Minute)
 		r.runRefreshJob()
 	}
-	r.wantFetches("keys of six hours, after five", 20, 0)
+	r.wantFetches("five hours into the six-hour key lifetime", 20, 0)
 	r.Advance(45 * time.Minute)
 	r.runRefreshJob()
 	r.useNode(1).mustSignIn("alice@acme.example")
-	r.wantFetches("before they are over", 1, 1)
+	r.wantFetches("shortly before the keys expire", 1, 1)
 }
 
 func TestNodes_newLeaderReusesStoredDocuments(t *testing.T) {

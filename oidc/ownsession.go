@@ -15,7 +15,7 @@ const causeSelf = "person"
 // *directory.Error of KindForbidden for a break-glass session, or of KindUnavailable.
 func (s *Service) Sessions(ctx context.Context, principal Principal) ([]*directory.Session, error) {
 	if principal.Kind == directory.SessionBreakGlass {
-		return nil, directory.Errorf(directory.KindForbidden, "", "a break-glass session is for the settings of connections only")
+		return nil, directory.Errorf(directory.KindForbidden, "", "a break-glass session can only manage connection settings")
 	}
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
@@ -47,7 +47,7 @@ func (s *Service) EndSession(ctx context.Context, principal Principal, id direct
 			return s.endOwnSession(ctx, principal, id)
 		}
 	}
-	return directory.Errorf(directory.KindNotFound, "", "you have no session with this id")
+	return directory.Errorf(directory.KindNotFound, "", "session not found")
 }
 
 // EndOtherSessions ends all of the signed-in user's sessions except the current one, and returns how many it ended.

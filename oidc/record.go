@@ -196,10 +196,10 @@ func (s *Service) sendRefusalCommands(ctx context.Context) bool {
 		if _, err := propose(ctx, s.deps.Proposer, c); err != nil {
 			attributes := []any{slog.String("organization", string(c.Organization)), slog.Any("error", err)}
 			if kind := directory.KindOf(err); kind == directory.KindUnavailable || kind == directory.KindExpired {
-				s.deps.Logger.WarnContext(ctx, "refused sign-ins wait to be written down", attributes...)
+				s.deps.Logger.WarnContext(ctx, "failed to record refused sign-ins; will retry", attributes...)
 				return false
 			}
-			s.deps.Logger.WarnContext(ctx, "refused sign-ins were not written down", attributes...)
+			s.deps.Logger.WarnContext(ctx, "dropped refused sign-ins that could not be recorded", attributes...)
 			outcome = recordDropped
 		}
 		s.refusals.unsent = s.refusals.unsent[1:]

@@ -63,13 +63,13 @@ func TestRefusalLog_recordsReferenceAndDetails(t *testing.T) {
 	other := unsolicitedCallback()
 	other.Connection = "unknown"
 	if _, err := f.service.Finish(t.Context(), other); err == nil {
-		t.Error("a callback for nothing succeeded")
+		t.Error("a callback for an unknown connection succeeded")
 	}
 	if _, err := f.service.Start(t.Context(), StartRequest{Email: "nobody@nowhere.example"}); err == nil {
-		t.Error("a sign-in to nothing began")
+		t.Error("a sign-in started for an unknown domain")
 	}
 	if err := f.service.BackchannelLogout(t.Context(), connection, "junk"); err == nil {
-		t.Error("junk is a logout")
+		t.Error("an invalid logout token was accepted")
 	}
 	rows := f.flushAndListRefusals()
 	if len(first) != 4 || len(rows) != 5 || len(want) != 5 {
@@ -119,7 +119,7 @@ func TestRefusalLog_mergesSimilarRefusals(t *testing.T) {
 		_, _ = f.service.Finish(t.Context(), unsolicitedCallback())
 	}
 	if rows := f.flushAndListRefusals(); len(rows) != maxUnmergedRefusals+1+3 || rows[len(rows)-1].More != 0 {
-		t.Errorf("%d rows after the next writing", len(rows))
+		t.Errorf("%d rows after the next flush", len(rows))
 	}
 }
 
@@ -140,7 +140,7 @@ func TestRefusalLog_retriesFailedWrite(t *testing.T) {
 		}
 	}
 	if got := f.counterValue("domicile_signin_refusals_recorded_total"); got != 4 || f.service.refusals.rows != 0 {
-		t.Errorf("%v refusals counted, %d wait", got, f.service.refusals.rows)
+		t.Errorf("%v refusals counted, %d still buffered", got, f.service.refusals.rows)
 	}
 }
 
@@ -168,13 +168,13 @@ func TestRefusalLog_buffersWhilePartitioned(t *testing.T) {
 	f.service.flushRefusals(t.Context())
 	f.BeforeApply(nil)
 	if rows := f.flushAndListRefusals(); len(rows) != 1 {
-		t.Errorf("%d rows after a write that was refused", len(rows))
+		t.Errorf("%d rows after a rejected write", len(rows))
 	}
 	if got := f.counterValue("domicile_signin_refusals_recorded_total"); got != 2 {
 		t.Errorf("%v refusals counted", got)
 	}
 	if !strings.Contains(f.logs.String(), "were not written down") {
-		t.Error("the log says nothing of it")
+		t.Error("the dropped refusals were not logged")
 	}
 	f = newFlow(t, 1)
 	_, _ = f.service.Finish(t.Context(), unsolicitedCallback())
@@ -205,7 +205,7 @@ func TestRefusalBuffer_bounded(t *testing.T) {
 		t.Errorf("%d rows of %d logs", buffered, len(buffer.logs))
 	}
 	if got := add(1, 0); got != recordDropped {
-		t.Errorf("over the bound: %q", got)
+		t.Errorf("over the limit: %q", got)
 	}
 	buffer.drain()
 	if got := add(1, 0); got != recordDropped {

@@ -43,7 +43,7 @@ func FuzzReturnTo(f *testing.F) {
 			t.Errorf("%q leads to %v (%v)", target, u, err)
 		}
 		if SanitizeReturnTo(got) != got {
-			t.Errorf("%q is not stable", got)
+			t.Errorf("sanitizing %q again changed it", got)
 		}
 	})
 }

@@ -38,7 +38,7 @@ func (s *Service) Resolve(ctx context.Context, cookieValue string) (Principal, e
 	}
 	if !ok {
 		s.deps.Metrics.checkRefused.Inc()
-		return Principal{}, directory.Errorf(directory.KindUnauthenticated, "", "nobody is signed in")
+		return Principal{}, directory.Errorf(directory.KindUnauthenticated, "", "not signed in")
 	}
 	s.deps.Metrics.checkOK.Inc()
 	return principal, nil

@@ -54,7 +54,7 @@ func TestRedirectURI(t *testing.T) {
 func TestReason_classHidesWhetherUserExists(t *testing.T) {
 	for _, reason := range []Reason{ReasonNotProvisioned, ReasonInactive, ReasonLinkConflict, ReasonForeignAccount} {
 		if reason.Class() != ClassNotProvisioned {
-			t.Errorf("%s tells who exists", reason)
+			t.Errorf("%s reveals whether the user exists", reason)
 		}
 	}
 	refusal := refuse(ReasonUnavailable, nil)

@@ -79,7 +79,7 @@ func (s *Service) flushTouches(ctx context.Context) {
 			continue // not supported at this ledger level
 		}
 		if err := s.writeTouchBatch(ctx, &batch); err != nil {
-			s.deps.Logger.WarnContext(ctx, "uses of sessions wait to be noted", slog.Any("error", err))
+			s.deps.Logger.WarnContext(ctx, "failed to record session activity; will retry", slog.Any("error", err))
 			for _, use := range batch.Uses {
 				if !s.touches.add(use.Hash, use.At) {
 					s.deps.Metrics.touchesDropped.Inc()

@@ -38,11 +38,11 @@ func TestSession_lifetimeFollowsPolicyAndSessionExpiry(t *testing.T) {
 	}
 	f.addAlice(map[string]any{"session_expiry": f.Now().Add(10 * time.Minute).Unix()})
 	if session := f.mustSignIn("alice@acme.example"); session.Expires-session.Created > 10*minute {
-		t.Errorf("the provider's end does not count: %+v", session)
+		t.Errorf("session_expiry was ignored: %+v", session)
 	}
 	f.addAlice(map[string]any{"session_expiry": f.Now().Add(1000 * time.Hour).Unix()})
 	if session := f.mustSignIn("alice@acme.example"); session.Expires-session.Created != 90*minute {
-		t.Errorf("the provider lengthens a session: %+v", session)
+		t.Errorf("session_expiry extended the session: %+v", session)
 	}
 	for _, past := range []any{f.Now().Add(-time.Second).Unix(), 0, "tomorrow", nil} {
 		f.addAlice(map[string]any{"session_expiry": past})
@@ -81,11 +81,11 @@ func TestSession_expiresWhenIdle(t *testing.T) {
 		}
 		f.Advance(3 * step)
 		if _, err := f.service.Resolve(t.Context(), cookie); directory.KindOf(err) != directory.KindUnauthenticated {
-			t.Errorf("after its idle time: %v", err)
+			t.Errorf("after the idle timeout: %v", err)
 		}
 		f.service.flushTouches(t.Context())
 		if got := f.FSM.View().Seq() - writes; got != 6 {
-			t.Errorf("a session that is over was noted: %d writes", got)
+			t.Errorf("activity was recorded for an expired session: %d writes", got)
 		}
 	}
 }
@@ -107,10 +107,10 @@ func TestTouches_survivePartition(t *testing.T) {
 	f.SetUnavailable(false)
 	f.service.flushTouches(t.Context())
 	if session, _ := f.FSM.View().SessionByID(result.Session); session.Seen == 0 {
-		t.Error("the use is lost")
+		t.Error("the session activity was not recorded")
 	}
 	if f.counterValue("domicile_session_uses_total") != 1 {
-		t.Error("not counted")
+		t.Error("the session activity was not counted")
 	}
 }
 
@@ -131,7 +131,7 @@ func TestTouches_areRetriedAfterElection(t *testing.T) {
 	f.BeforeApply(nil)
 	f.service.flushTouches(t.Context())
 	if session, _ := f.FSM.View().SessionByID(result.Session); session.Seen == 0 {
-		t.Error("the use is lost")
+		t.Error("the session activity was not recorded")
 	}
 }
 
@@ -195,10 +195,10 @@ func TestSessions_usersManageOnlyTheirOwn(t *testing.T) {
 		t.Errorf("%d ended, %v", n, err)
 	}
 	if list, _ := f.service.Sessions(t.Context(), principal); len(list) != 1 || list[0].ID != ids[0] {
-		t.Errorf("left: %v", list)
+		t.Errorf("remaining sessions: %v", list)
 	}
 	if _, ok := f.FSM.View().SessionByID(bob.ID); !ok {
-		t.Error("somebody else's session ended")
+		t.Error("another user's session was ended")
 	}
 	principal.Kind = directory.SessionBreakGlass
 	if _, err := f.service.Sessions(t.Context(), principal); directory.KindOf(err) != directory.KindForbidden {

@@ -72,7 +72,7 @@ func (s *Service) sealTransaction(name string, t *transaction) (string, error) {
 	return s.box.SealJSON(t, []byte(name))
 }
 
-var errTransaction = errors.New("not a login transaction of this region")
+var errTransaction = errors.New("the sign-in transaction is not valid in this region")
 
 // openTransaction decrypts a transaction cookie. It fails unless the value was sealed for the same cookie name, region
 // and cluster.

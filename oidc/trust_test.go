@@ -19,18 +19,18 @@ func TestFlow_connectionUpdatedBeforeCallback(t *testing.T) {
 		want   Reason
 	}{
 		"secret": {func(put *command.PutConnection) { put.PreviousSecret = put.ClientSecret }, ""},
-		"end of the secret": {func(put *command.PutConnection) {
+		"secret expiry": {func(put *command.PutConnection) {
 			put.SecretExpires = 1 << 60
 		}, ""},
-		"what is asked for": {func(put *command.PutConnection) {
+		"request parameters": {func(put *command.PutConnection) {
 			put.Scopes, put.Prompt, put.ResponseMode = []string{"groups"}, "consent", directory.ResponseFormPost
 		}, ""},
-		"way of authentication": {func(put *command.PutConnection) { put.AuthMethod = directory.AuthPost }, ""},
-		"client":                {func(put *command.PutConnection) { put.ClientID = "another" }, ReasonConnectionChanged},
-		"issuer":                {func(put *command.PutConnection) { put.Issuer += "/" }, ReasonConnectionChanged},
-		"age":                   {func(put *command.PutConnection) { put.MaxAge = 60 }, ReasonConnectionChanged},
-		"context":               {func(put *command.PutConnection) { put.ACRValues = []string{"phr"} }, ReasonConnectionChanged},
-		"turned off":            {func(put *command.PutConnection) { put.Enabled = false }, ReasonConnectionChanged},
+		"client auth method":  {func(put *command.PutConnection) { put.AuthMethod = directory.AuthPost }, ""},
+		"client":              {func(put *command.PutConnection) { put.ClientID = "another" }, ReasonConnectionChanged},
+		"issuer":              {func(put *command.PutConnection) { put.Issuer += "/" }, ReasonConnectionChanged},
+		"age":                 {func(put *command.PutConnection) { put.MaxAge = 60 }, ReasonConnectionChanged},
+		"context":             {func(put *command.PutConnection) { put.ACRValues = []string{"phr"} }, ReasonConnectionChanged},
+		"connection disabled": {func(put *command.PutConnection) { put.Enabled = false }, ReasonConnectionChanged},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFlow(t, command.SecondLevel)
@@ -54,7 +54,7 @@ func (f *flow) currentConnectionCommand() *command.PutConnection {
 	f.t.Helper()
 	conn, ok := f.FSM.View().Connection(connection)
 	if !ok {
-		f.t.Fatal("the connection is gone")
+		f.t.Fatal("connection not found")
 	}
 	return &command.PutConnection{
 		ID: conn.ID, Issuer: conn.Issuer, ClientID: conn.ClientID, ClientSecret: conn.ClientSecret, Enabled: conn.Enabled,
@@ -69,11 +69,11 @@ func TestFlow_connectionUpdatedWhileOpeningSession(t *testing.T) {
 		change func(put *command.PutConnection)
 		want   Reason
 	}{
-		"secret":          {2, func(*command.PutConnection) {}, ""},
-		"again and again": {maxOpenAttempts, func(*command.PutConnection) {}, ReasonConnectionChanged},
-		"client":          {1, func(put *command.PutConnection) { put.ClientID = "another" }, ReasonConnectionChanged},
-		"its domains":     {1, func(put *command.PutConnection) { put.Domains = []string{"acme.example"} }, ""},
-		"others' domains": {1, func(put *command.PutConnection) { put.Domains = []string{"acme.test"} }, ReasonNotProvisioned},
+		"secret":                   {2, func(*command.PutConnection) {}, ""},
+		"updated on every attempt": {maxOpenAttempts, func(*command.PutConnection) {}, ReasonConnectionChanged},
+		"client":                   {1, func(put *command.PutConnection) { put.ClientID = "another" }, ReasonConnectionChanged},
+		"domains include the user": {1, func(put *command.PutConnection) { put.Domains = []string{"acme.example"} }, ""},
+		"domains exclude the user": {1, func(put *command.PutConnection) { put.Domains = []string{"acme.test"} }, ReasonNotProvisioned},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFlow(t, command.SecondLevel)
@@ -156,21 +156,21 @@ func TestFlow_exchangesCodeOnlyOnce(t *testing.T) {
 	_, err := f.service.Finish(t.Context(), callback)
 	f.wantRefusal(err, ReasonUnavailable)
 	if err.(*Refusal).CodeUsed {
-		t.Error("a code that was not sent is spent")
+		t.Error("an unsent code was marked as used")
 	}
 	f.SetUnavailable(false)
 	f.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.CodeReusable, oidctest.NonceOther}})
 	_, err = f.service.Finish(t.Context(), callback)
 	f.wantRefusal(err, ReasonTokenNonce)
 	if !err.(*Refusal).CodeUsed {
-		t.Error("a code that was sent is not spent")
+		t.Error("a sent code was not marked as used")
 	}
 	f.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.CodeReusable}})
 	f.provider.ResetRequests()
 	_, err = f.service.Finish(t.Context(), callback)
 	f.wantRefusal(err, ReasonReplayed)
 	if n := f.provider.Count(oidctest.EndpointToken); n != 0 {
-		t.Errorf("the provider was asked %d times more", n)
+		t.Errorf("got %d more token requests, want 0", n)
 	}
 	f.mustSignIn("alice@acme.example") // a new sign-in is unaffected
 }
@@ -180,18 +180,18 @@ func TestUsedCodeSet(t *testing.T) {
 	now := f.Now()
 	s := newUsedCodeSet()
 	if !s.add("a", now) || s.add("a", now) || !s.contains("a") || s.contains("b") {
-		t.Error("a transaction is used once")
+		t.Error("a transaction should be accepted exactly once")
 	}
 	if s.add("a", now.Add(transactionLifetime)) {
-		t.Error("forgotten while it may come again")
+		t.Error("a transaction was forgotten while it could still be replayed")
 	}
 	if !s.add("b", now.Add(2*transactionLifetime)) || s.add("b", now.Add(2*transactionLifetime)) || s.contains("a") {
-		t.Error("not forgotten when it has expired")
+		t.Error("an expired transaction was not forgotten")
 	}
 	for range 3 * maxUsedCodes {
 		s.add(seal.NewID(), now)
 	}
 	if n := len(s.current) + len(s.previous); n > 2*maxUsedCodes {
-		t.Errorf("%d are remembered", n)
+		t.Errorf("the set has %d entries, which exceeds the limit", n)
 	}
 }

@@ -86,7 +86,7 @@ type tokenError struct {
 }
 
 // Error implements error without revealing the token.
-func (e *tokenError) Error() string { return "the token is not acceptable" }
+func (e *tokenError) Error() string { return "invalid token" }
 
 // Unwrap returns the cause.
 func (e *tokenError) Unwrap() error { return e.cause }

@@ -118,14 +118,13 @@ func checkAvailable(o *directory.Organization, settings *directory.Settings) err
 	switch settings.SCIMBlockOf(o) {
 	case directory.SCIMBlockedByState:
 		return &Error{Status: statusNotFound, Detail: fmt.Sprintf(
-			"SCIM is not active for this organization: it is %s; the token is good and will work once SCIM is active", o.SCIM)}
+			"SCIM is not active for this organization: it is %s; the token is valid and will work once SCIM is active", o.SCIM)}
 	case directory.SCIMBlockedByPlan:
 		plan := settings.Allows(o.Plan)
 		return &Error{Status: statusForbidden, Detail: fmt.Sprintf(
-			"this organization's plan %s does not include SCIM; the operator of the service can change the plan", quoteName(cmp.Or(plan.Name, "(none)")))}
+			"this organization's plan %s does not include SCIM; ask the service operator to change the plan", quoteName(cmp.Or(plan.Name, "(none)")))}
 	case directory.SCIMBlockedByPause:
-		return &Error{Status: statusUnavailable, RetryAfter: pausedRetrySeconds, Detail: "SCIM is paused for this organization; " +
-			"nothing is lost, what was provisioned stays as it is, come back later"}
+		return &Error{Status: statusUnavailable, RetryAfter: pausedRetrySeconds, Detail: "SCIM is paused for this organization; existing users and groups are not affected, try again later"}
 	}
 	return nil
 }
@@ -139,8 +138,7 @@ const movedRetrySeconds = 30
 func (e *Engine) movedError(move *directory.Move) error {
 	to := &move.Other.Region
 	if to.URL == e.Region.URL {
-		return &Error{Status: statusUnavailable, RetryAfter: movedRetrySeconds, Detail: "this organization has moved to another cluster at the same address; " +
-			"nothing is lost, try again, and if this stays, tell the service's operator"}
+		return &Error{Status: statusUnavailable, RetryAfter: movedRetrySeconds, Detail: "this organization has moved to another cluster at the same address; try again, and contact the service operator if the problem persists"}
 	}
 	destination := to.Name
 	if to.ID == e.Region.ID {
@@ -154,7 +152,7 @@ func quoteName(name string) string { return `"` + name + `"` }
 func (e *Engine) wrongRegionError(id string) error {
 	for _, region := range e.Regions {
 		if region.ID == id {
-			return unauthenticatedError(fmt.Sprintf("this token belongs to region %s (%s); use the base URL that begins with %s or, if the organization has moved, a new token",
+			return unauthenticatedError(fmt.Sprintf("this token belongs to region %s (%s); use the base URL that begins with %s, or create a new token if the organization has moved",
 				region.ID, region.Name, region.SCIMBase("")))
 		}
 	}

@@ -49,11 +49,11 @@ func TestAuthenticate(t *testing.T) {
 		header     string
 		wantDetail string // substring of the detail; empty for the generic detail
 	}{
-		"nothing":               {w.org, "", "Authorization"},
+		"no header":             {w.org, "", "Authorization"},
 		"basic":                 {w.org, "Basic dGVzdDp0ZXN0", "Authorization"},
 		"empty":                 {w.org, "Bearer ", "Authorization"},
 		"nonsense":              {w.org, "Bearer nonsense", ""},
-		"never made":            {w.org, "Bearer " + unknown.Reveal(), ""},
+		"never issued":          {w.org, "Bearer " + unknown.Reveal(), ""},
 		"another organization":  {w.org, "Bearer " + otherToken, ""},
 		"unknown organization":  {"nowhere", "Bearer " + w.token, ""},
 		"expired":               {w.org, "Bearer " + expiring.Reveal(), ""},
@@ -78,13 +78,13 @@ func TestAuthenticate(t *testing.T) {
 			genericDetail = scimErr.Detail
 		}
 		if scimErr.Detail != genericDetail {
-			t.Errorf("%s can be told apart: %q", name, scimErr.Detail)
+			t.Errorf("%s: the detail reveals the cause: %q", name, scimErr.Detail)
 		}
 	}
 
 	w.ledger.SetUnavailable(true)
 	if _, err := w.Authenticate(t.Context(), w.org, bearerCaller(w.token)); scim.ToError(err).Status != 503 {
-		t.Errorf("a node that is cut off answers %v, which would make identity providers stop", err)
+		t.Errorf("a node that is cut off returned %v, want 503 so that identity providers keep retrying", err)
 	}
 }
 
@@ -121,7 +121,7 @@ func TestAuthenticate_explainsWhySCIMIsUnavailable(t *testing.T) {
 			t.Errorf("%+v", scimErr)
 		}
 		if _, err := w.Authenticate(t.Context(), org, bearerCaller(w.token)); scim.ToError(err).Status != 401 {
-			t.Errorf("another organization's token learns %v", err)
+			t.Errorf("another organization's token got %v, want 401", err)
 		}
 	}
 }

@@ -55,7 +55,7 @@ func (s *bulkStep) parse(ctx context.Context, j *bulkJob) error {
 		return err
 	}
 	if (operation.method == "POST") == (id != "") {
-		return &Error{Status: statusMethodNotAllowed, Detail: operation.method + " is not possible on " + schema.Quote(path)}
+		return &Error{Status: statusMethodNotAllowed, Detail: operation.method + " is not allowed on " + schema.Quote(path)}
 	}
 	if id != "" && operation.parent == nil {
 		operation.location = j.Base(j.Organization) + kind.endpoint() + "/" + id
@@ -70,7 +70,7 @@ func (s *bulkStep) selectHandler(ctx context.Context, id string, c Conditions) e
 	switch s.operation.method {
 	case "POST":
 		if s.operation.bulkID == "" {
-			return badRequest(schema.InvalidSyntax, "POST in a bulk request needs a bulkId")
+			return badRequest(schema.InvalidSyntax, "a POST operation in a bulk request requires a bulkId")
 		}
 		if s.kind == Groups {
 			s.run = func(ctx context.Context) (Response, error) { return s.create(ctx, s.operation.id, &Query{}) }
@@ -136,7 +136,7 @@ func (j *bulkJob) resolveString(text string) (string, error) {
 		}
 		post, ok := j.posts[id]
 		if !ok || post.failure != nil || !post.done {
-			return "", &Error{Status: statusConflict, Detail: "the bulkId " + schema.Quote(id) + " stands for nothing that was created"}
+			return "", &Error{Status: statusConflict, Detail: "the bulkId " + schema.Quote(id) + " does not refer to a created resource"}
 		}
 		segments[i] = string(post.id)
 	}
@@ -151,7 +151,7 @@ func splitPath(path string) (kind Kind, id string, err error) {
 			return kind, id, nil
 		}
 	}
-	return kinds, "", &Error{Status: statusNotFound, Detail: "there is no endpoint " + schema.Quote(path)}
+	return kinds, "", &Error{Status: statusNotFound, Detail: "unknown endpoint " + schema.Quote(path)}
 }
 
 // renderResponse encodes the results of the executed operations in request order (RFC 7644 §3.7.3).

@@ -99,7 +99,7 @@ func TestBulk_reportsErrorsPerOperation(t *testing.T) {
 		t.Errorf("%d groups", n)
 	}
 	if got := w.sendBulkWithErrorLimit(t, 2, bulkPost("Users", "1", userJSON("TAKEN")), bulkPost("Users", "2", userJSON("taken")), bulkPost("Users", "3", userJSON("z"))); len(got.Operations) != 2 {
-		t.Errorf("went on after two failures: %+v", got)
+		t.Errorf("processing continued after two failures: %+v", got)
 	}
 }
 
@@ -111,12 +111,12 @@ func TestBulk_rejectsInvalidRequests(t *testing.T) {
 		status int
 		detail string
 	}{
-		"many":        {fmt.Sprintf(`{"schemas":[%q],"Operations":[%s]}`, scim.BulkRequestURN, strings.Join(many, ",")), 413, "1000"},
-		"large":       {`{}` + strings.Repeat(" ", scim.MaxBulkBytes), 413, "1048576"},
-		"empty":       {fmt.Sprintf(`{"schemas":[%q],"Operations":[]}`, scim.BulkRequestURN), 400, "Operations"},
-		"no object":   {fmt.Sprintf(`{"schemas":[%q],"Operations":[1]}`, scim.BulkRequestURN), 400, "object"},
-		"twice":       {fmt.Sprintf(`{"schemas":[%q],"Operations":[%s,%s]}`, scim.BulkRequestURN, bulkPost("Users", "1", "{}"), bulkPost("Users", "1", "{}")), 400, "twice"},
-		"not a limit": {fmt.Sprintf(`{"schemas":[%q],"failOnErrors":"many","Operations":[{}]}`, scim.BulkRequestURN), 400, "failOnErrors"},
+		"many":                 {fmt.Sprintf(`{"schemas":[%q],"Operations":[%s]}`, scim.BulkRequestURN, strings.Join(many, ",")), 413, "1000"},
+		"large":                {`{}` + strings.Repeat(" ", scim.MaxBulkBytes), 413, "1048576"},
+		"empty":                {fmt.Sprintf(`{"schemas":[%q],"Operations":[]}`, scim.BulkRequestURN), 400, "Operations"},
+		"not an object":        {fmt.Sprintf(`{"schemas":[%q],"Operations":[1]}`, scim.BulkRequestURN), 400, "object"},
+		"twice":                {fmt.Sprintf(`{"schemas":[%q],"Operations":[%s,%s]}`, scim.BulkRequestURN, bulkPost("Users", "1", "{}"), bulkPost("Users", "1", "{}")), 400, "twice"},
+		"invalid failOnErrors": {fmt.Sprintf(`{"schemas":[%q],"failOnErrors":"many","Operations":[{}]}`, scim.BulkRequestURN), 400, "failOnErrors"},
 	} {
 		_, err := w.Bulk(t.Context(), w.actor, []byte(c.body))
 		if err == nil || scim.ToError(err).Status != c.status || !strings.Contains(scim.ToError(err).Detail, c.detail) {

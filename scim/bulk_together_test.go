@@ -29,7 +29,7 @@ func TestBulk_createsUnrelatedUsersConcurrently(t *testing.T) {
 		}
 		<-all.Done()
 		if !errors.Is(all.Err(), context.Canceled) {
-			return errors.New("only some came")
+			return errors.New("not all operations were proposed concurrently")
 		}
 		return nil
 	})
@@ -54,7 +54,7 @@ func (w *testEnv) userID(t *testing.T, name string) string {
 	t.Helper()
 	u, ok := w.currentOrganization().UserByName(name)
 	if !ok {
-		t.Fatalf("there is no user %s", name)
+		t.Fatalf("user %s not found", name)
 	}
 	return string(u.ID)
 }
@@ -176,5 +176,5 @@ func TestBulk_propagatesPanicToCaller(t *testing.T) {
 		}
 	}()
 	w.sendBulk(t, bulkPost("Users", "a", userJSON("a")), bulkPost("Users", "b", userJSON("b")))
-	t.Error("the request went on")
+	t.Error("the request did not panic")
 }

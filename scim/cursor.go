@@ -45,7 +45,7 @@ func (e *Engine) encodeCursor(c cursor, aad []byte) string {
 // decodeCursor opens a cursor that encodeCursor returned for the same token and query. It returns the errors of RFC
 // 9865 §2.1. Another client's cursor causes the same error as a malformed one.
 func (e *Engine) decodeCursor(text string, aad []byte, count int) (cursor, error) {
-	invalid := badRequest(schema.InvalidCursor, "the cursor is not one of this question; ask the question again from the start")
+	invalid := badRequest(schema.InvalidCursor, "the cursor is not valid for this query; start again from the first page")
 	sealed, err := base64.RawURLEncoding.DecodeString(text)
 	if err != nil || base64.RawURLEncoding.EncodeToString(sealed) != text { // the decoder ignores line breaks and trailing bits
 		return cursor{}, invalid
@@ -69,10 +69,10 @@ func (e *Engine) decodeCursor(text string, aad []byte, count int) (cursor, error
 		c.pos.sortValue = rest
 	}
 	if e.now() > c.issued+directory.Time(cursorTTL.Microseconds()) {
-		return cursor{}, badRequest(schema.ExpiredCursor, "the cursor has expired after %s; ask the question again from the start", cursorTTL)
+		return cursor{}, badRequest(schema.ExpiredCursor, "the cursor has expired after %s; start again from the first page", cursorTTL)
 	}
 	if count != c.count {
-		return cursor{}, badRequest(schema.InvalidCount, "count must stay what it was on the first page: %d, not %d", c.count, count)
+		return cursor{}, badRequest(schema.InvalidCount, "count must be the same as on the first page: %d, not %d", c.count, count)
 	}
 	return c, nil
 }

@@ -42,14 +42,14 @@ func TestSyncLog_marksFailedDeactivations(t *testing.T) {
 		check(c.operation, c.want)
 	}
 	_, _ = w.replace(scim.Users, anna, fmt.Sprintf(`{"schemas":[%q],"userName":"left","active":false}`, userURN), scim.Conditions{})
-	check("PUT with a name that is taken", true)
+	check("PUT with a duplicate name", true)
 	_, _ = w.replace(scim.Users, anna, userJSON("left"), scim.Conditions{})
 	check("PUT without active", false)
 	_, _ = w.Delete(t.Context(), w.actor, scim.Users, anna, scim.Conditions{IfMatch: `W/"999"`})
-	check("DELETE of another version", true)
+	check("DELETE with a stale version", true)
 	w.sendBulk(t, fmt.Sprintf(`{"method":"PATCH","path":"/Users/%s","data":{"Operations":[%s,%s]}}`, anna, deactivate, unknownPath))
 	if rows := w.syncRows(t); rows[len(rows)-1].Method != directory.SyncPatch {
-		t.Errorf("the last entry is not of the bulk request: %+v", rows[len(rows)-1])
+		t.Errorf("the last entry is not from the bulk request: %+v", rows[len(rows)-1])
 	}
 	check("Bulk", true)
 }
@@ -66,6 +66,6 @@ func TestSyncLog_keepsFailedDeactivationInABurst(t *testing.T) {
 		_, _ = w.tryPatch(scim.Users, anna, operations, scim.Conditions{})
 	}
 	if !slices.ContainsFunc(w.syncRows(t), func(row directory.SyncRow) bool { return row.FailedDeactivation() }) {
-		t.Error("the failed deactivation was only counted")
+		t.Error("the failed deactivation was counted, but has no entry of its own")
 	}
 }

@@ -403,7 +403,7 @@ func TestList_substringFiltersMatchFullScan(t *testing.T) {
 		found += len(want)
 	}
 	if found == 0 {
-		t.Error("nothing was looked for that is there")
+		t.Error("no filter matched any user")
 	}
 }
 

@@ -60,10 +60,10 @@ func checkCursorPagination(t *testing.T, seed uint64) {
 	unchanged := slices.DeleteFunc(before, func(id string) bool { return changed[id] })
 	seenUnchanged := slices.DeleteFunc(slices.Clone(seen), func(id string) bool { return !slices.Contains(unchanged, id) })
 	if !slices.Equal(seenUnchanged, unchanged) {
-		t.Fatalf("seed %d: %+v\nmet    %v\nstayed %v", seed, q, seenUnchanged, unchanged)
+		t.Fatalf("seed %d: %+v\ngot  %v\nwant %v", seed, q, seenUnchanged, unchanged)
 	}
 	if repeated := len(seen) - len(slices.Compact(slices.Sorted(slices.Values(seen)))); repeated > 0 && q.SortBy == "" {
-		t.Fatalf("seed %d: %+v shows %d twice", seed, q, repeated)
+		t.Fatalf("seed %d: %+v returned %d duplicates", seed, q, repeated)
 	}
 }
 

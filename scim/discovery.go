@@ -107,7 +107,7 @@ func (e *Engine) ResourceType(ctx context.Context, org directory.OrganizationID,
 			return discoveryResponse(q, doc)
 		}
 	}
-	return Response{}, &Error{Status: statusNotFound, Detail: "there is no resource type " + schema.Quote(name)}
+	return Response{}, &Error{Status: statusNotFound, Detail: "unknown resource type " + schema.Quote(name)}
 }
 
 // Schemas lists the schemas (RFC 7643 §7) of the actor's organization, or the standard schemas for the zero Actor.
@@ -130,7 +130,7 @@ func (e *Engine) Schema(ctx context.Context, org directory.OrganizationID, a Act
 			return discoveryResponse(q, doc)
 		}
 	}
-	return Response{}, &Error{Status: statusNotFound, Detail: "there is no schema " + schema.Quote(urn)}
+	return Response{}, &Error{Status: statusNotFound, Detail: "unknown schema " + schema.Quote(urn)}
 }
 
 // Me handles all requests to /Me (RFC 7644 §3.11). It always returns 501, because a SCIM token does not belong to a
@@ -138,7 +138,7 @@ func (e *Engine) Schema(ctx context.Context, org directory.OrganizationID, a Act
 func (e *Engine) Me(a Actor) (resp Response, err error) {
 	r := e.newRequest(a, directory.SyncGet, opGet, kinds)
 	defer r.finish(&resp, &err)
-	return Response{}, &Error{Status: statusNotImplemented, Detail: "/Me is not offered: a provisioning token belongs to no user"}
+	return Response{}, &Error{Status: statusNotImplemented, Detail: "/Me is not supported because a SCIM token does not belong to a user"}
 }
 
 // typesFor returns the resource types that are visible to an actor.

@@ -32,6 +32,6 @@ func TestDocs_serviceProviderConfig(t *testing.T) {
 	_, block, _ := strings.Cut(after, "```json\n")
 	block, _, found := strings.Cut(block, "\n```\n")
 	if !found || block != want.String() {
-		t.Errorf("docs/scim.md shows another ServiceProviderConfig than is served; put this there:\n%s", want.String())
+		t.Errorf("the ServiceProviderConfig in docs/scim.md is out of date; replace it with:\n%s", want.String())
 	}
 }

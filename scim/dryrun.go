@@ -28,7 +28,7 @@ func (e *Engine) Operations() []api.Handler {
 // this node cannot serve requests.
 func (e *Engine) DryRun(ctx context.Context, call api.Call, t api.ScimTrial) (api.ScimRehearsal, error) {
 	if e.Try == nil {
-		return api.ScimRehearsal{}, errors.New("scim: no dry runs without Try")
+		return api.ScimRehearsal{}, errors.New("scim: dry runs require Deps.Try")
 	}
 	v, o, err := e.loadOrganization(ctx, call)
 	if err != nil {
@@ -71,7 +71,7 @@ func (e *Engine) loadOrganization(ctx context.Context, call api.Call) (*state.Vi
 	}
 	o, ok := v.Organization(directory.OrganizationID(call.Organization))
 	if !ok {
-		return nil, nil, directory.Errorf(directory.KindNotFound, "", "there is no such organization")
+		return nil, nil, directory.Errorf(directory.KindNotFound, "", "organization not found")
 	}
 	return v, o, nil
 }
@@ -109,7 +109,7 @@ func (e *Engine) dispatch(ctx context.Context, a Actor, t api.ScimTrial) (Respon
 	case t.Method == "DELETE" && hasID:
 		return e.Delete(ctx, a, kind, id, c)
 	}
-	return Response{}, &Error{Status: statusMethodNotAllowed, Detail: schema.Quote(t.Method) + " is not possible on " + schema.Quote(t.Path)}
+	return Response{}, &Error{Status: statusMethodNotAllowed, Detail: schema.Quote(t.Method) + " is not allowed on " + schema.Quote(t.Path)}
 }
 
 // bulkPath is the path of the bulk endpoint, relative to the base URL.
@@ -126,7 +126,7 @@ func (e *Engine) Replay(ctx context.Context, call api.Call, _ api.None) (api.Sci
 	seq, ordinal, ok := directory.ParsePair(call.ID)
 	row, found := o.SyncRow(seq, ordinal)
 	if !ok || !found {
-		return api.ScimRehearsal{}, directory.Errorf(directory.KindNotFound, "", "there is no row %q in the sync log, or not any more", call.ID)
+		return api.ScimRehearsal{}, directory.Errorf(directory.KindNotFound, "", "sync log entry %q not found; it may have expired", call.ID)
 	}
 	t, err := requestFromRow(row)
 	if err != nil {
@@ -166,13 +166,13 @@ func requestFromRow(row *directory.SyncRow) (api.ScimTrial, error) {
 		}
 	case directory.SyncPut:
 	default:
-		return api.ScimTrial{}, directory.Errorf(directory.KindInvalid, "", "only requests of the identity provider can be replayed")
+		return api.ScimTrial{}, directory.Errorf(directory.KindInvalid, "", "only requests from the identity provider can be replayed")
 	}
 	if row.Status == statusPreconditionFailed { // If-Match is not logged, and the request has a different meaning without it
 		complete = false
 	}
 	if !complete {
-		return api.ScimTrial{}, directory.Errorf(directory.KindInvalid, "", "the sync log does not have the whole request any more")
+		return api.ScimTrial{}, directory.Errorf(directory.KindInvalid, "", "the sync log no longer contains the whole request")
 	}
 	return t, nil
 }

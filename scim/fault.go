@@ -87,8 +87,8 @@ var errorMappings = map[directory.Kind]errorMapping{
 }
 
 const (
-	busyDetail     = "the service is busy, changing its leader or moving the organization; nothing is lost, try again"
-	internalDetail = "the request failed because of a fault in the service; try again, and if it stays, tell the service's operator the time"
+	busyDetail     = "the service is busy, changing its leader or moving the organization; try again"
+	internalDetail = "the request failed because of an internal error; try again, and if the problem persists, contact the service operator with the time of the request"
 	challenge      = `Bearer realm="SCIM"`
 )
 

@@ -36,13 +36,13 @@ func TestToError(t *testing.T) {
 		"deadline":    {fmt.Errorf("view: %w", context.DeadlineExceeded), scim.Error{Status: 503, RetryAfter: 1}},
 		"internal":    {&directory.Error{Kind: directory.KindInternal, Detail: "secret", Err: secret}, scim.Error{Status: 500}},
 		"unknown":     {secret, scim.Error{Status: 500}},
-		"own":         {&scim.Error{Status: 405, Detail: "d"}, scim.Error{Status: 405, Detail: "d"}},
+		"SCIM error":  {&scim.Error{Status: 405, Detail: "d"}, scim.Error{Status: 405, Detail: "d"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got := *scim.ToError(c.err)
 			if c.want.Detail == "" {
 				if got.Detail == "" {
-					t.Error("it has no detail")
+					t.Error("the error has no detail")
 				}
 				got.Detail = ""
 			}
@@ -60,7 +60,7 @@ func TestToError(t *testing.T) {
 				t.Errorf("the body is %+v", body)
 			}
 			if strings.Contains(body.Detail, "secret") {
-				t.Error("the body tells what is inside")
+				t.Error("the body reveals internal details")
 			}
 		})
 	}

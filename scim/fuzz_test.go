@@ -18,7 +18,7 @@ func requireClientError(t *testing.T, input string, err error) *scim.Error {
 	t.Helper()
 	scimErr := scim.ToError(err)
 	if scimErr.Status < 400 || scimErr.Status >= 500 || scimErr.Detail == "" || scimErr.Status == 400 && scimErr.ScimType == "" || !json.Valid(scimErr.Body()) {
-		t.Fatalf("%.300q is answered by %+v (%v)", input, scimErr, err)
+		t.Fatalf("%.300q: got %+v (%v), want a client error", input, scimErr, err)
 	}
 	return scimErr
 }
@@ -151,7 +151,7 @@ func (w *randomEnv) checkCursorBoundToQuery(t *testing.T, q scim.Query) {
 		}
 	}
 	if _, err := w.List(context.Background(), w.actor, scim.Groups, q); err == nil {
-		t.Fatal("a cursor of users was taken for groups")
+		t.Fatal("a cursor for users was accepted for groups")
 	}
 	count := q
 	count.Count++
@@ -189,7 +189,7 @@ func FuzzBulk(f *testing.F) {
 		r, err := w.Bulk(context.Background(), w.actor, body)
 		if err != nil {
 			if requireClientError(t, string(body), err); w.ledger.FSM.View().Seq() != before {
-				t.Fatalf("%q was refused after something was done: %v", body, err)
+				t.Fatalf("%q was rejected, but changed the ledger: %v", body, err)
 			}
 			return
 		}
@@ -208,7 +208,7 @@ func checkBulkResponse(t *testing.T, body []byte, r scim.Response) {
 		t.Fatalf("%v in %s", err, r.Body)
 	}
 	if req.FailOnErrors == nil && len(a.Operations) != len(req.Operations) || len(a.Operations) > len(req.Operations) {
-		t.Fatalf("%q: %d results of %d operations", body, len(a.Operations), len(req.Operations))
+		t.Fatalf("%q: %d results for %d operations", body, len(a.Operations), len(req.Operations))
 	}
 	for _, result := range a.Operations {
 		status, err := strconv.Atoi(result.Status)

@@ -70,7 +70,7 @@ func unknownMembersError(quoted []string) error {
 	if len(quoted) > maxUnknownListed {
 		quoted, more = quoted[:maxUnknownListed], ", …"
 	}
-	return schema.NewError(schema.InvalidValue, "members", "members: there is no user or group with the id %s%s",
+	return schema.NewError(schema.InvalidValue, "members", "members: no user or group found with the ID %s%s",
 		strings.Join(quoted, ", "), more)
 }
 

@@ -94,7 +94,7 @@ func (w *testEnv) memberIDs(t testing.TB, group string) []string {
 	o := w.currentOrganization()
 	g, ok := o.Group(directory.ResourceID(group))
 	if !ok {
-		t.Fatalf("there is no group %s", group)
+		t.Fatalf("group %s not found", group)
 	}
 	var ids []string
 	for n := range o.MembersOf(g.Number) {

@@ -254,7 +254,7 @@ func (r *request) listResponse(v *view, q *compiledQuery, found page, b *buffer)
 		}
 		if len(out) > maxResponseBytes {
 			return Response{}, badRequest(schema.TooMany,
-				"the page would be larger than %d MiB; ask for excludedAttributes=members or a smaller count", maxResponseBytes>>20)
+				"the page would be larger than %d MiB; use excludedAttributes=members or a smaller count", maxResponseBytes>>20)
 		}
 	}
 	b.bytes = append(out, ']', '}')

@@ -76,7 +76,7 @@ func (m *matcher) collect(p *plan, s filter.Sort) error {
 			}
 		}
 		if m.budget < 0 {
-			return badRequest(schema.TooMany, "the question needs more than %d resources to be looked at; name one of %s with eq in the filter",
+			return badRequest(schema.TooMany, "the query would examine more than %d resources; add an eq filter on one of these attributes: %s",
 				maxScan, indexedAttributes[p.kind])
 		}
 	}

@@ -25,11 +25,11 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 		}, []string{"name"}),
 		conflicts: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "domicile_scim_write_conflicts_total",
-			Help: "Writes that were compiled again because another write came first.",
+			Help: "Writes that were retried because of a concurrent write.",
 		}),
 		scanned: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "domicile_scim_scanned_resources_total",
-			Help: "Resources that filters and sorts without an index had to look at.",
+			Help: "Resources examined by filters and sorts that could not use an index.",
 		}),
 	}
 	reg.MustRegister(m.operations, m.quirks, m.conflicts, m.scanned)

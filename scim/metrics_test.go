@@ -50,6 +50,6 @@ func TestMetrics(t *testing.T) {
 		}
 	}
 	if len(got) != 8 {
-		t.Errorf("there are %v", got)
+		t.Errorf("got %v, want 8 series", got)
 	}
 }

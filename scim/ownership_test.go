@@ -51,14 +51,14 @@ func TestOwnership_protectsUnprovisionedUsers(t *testing.T) {
 			t.Error(err)
 		}
 		if remaining := w.memberIDs(t, g); len(remaining) != 1 || remaining[0] != string(hidden) {
-			t.Errorf("left are %v", remaining)
+			t.Errorf("remaining members are %v, want only the hidden user", remaining)
 		}
 		if seen := w.get(t, scim.Groups, g); len(seen.Members) != 0 {
-			t.Errorf("seen are %v", seen.Members)
+			t.Errorf("visible members are %v, want none", seen.Members)
 		}
 		after, ok := w.currentOrganization().User(hidden)
 		if !ok || after.Version != before.Version {
-			t.Errorf("it became %+v", after)
+			t.Errorf("the hidden user was changed to %+v", after)
 		}
 	}
 }
@@ -74,10 +74,10 @@ func TestOwnership_replacesPendingInvitation(t *testing.T) {
 	o := w.currentOrganization()
 	provisioned, _ := o.User(directory.ResourceID(ann))
 	if teams := o.Access(provisioned, 0).Teams; len(teams) != 1 || teams[0].Role != directory.RoleAdministrator {
-		t.Errorf("her teams are %+v", teams)
+		t.Errorf("the provisioned user's teams are %+v", teams)
 	}
 	if _, ok := o.User(hidden); ok {
-		t.Error("the invited person is there beside her")
+		t.Error("the invited user still exists")
 	}
 	_, err := w.Create(t.Context(), w.actor, scim.Users, []byte(userJSON("Ann")), scim.Query{})
 	wantError(t, err, 409, "uniqueness")
@@ -105,16 +105,16 @@ func TestOwnership_hidesDeletedUsers(t *testing.T) {
 		_, err = w.Get(t.Context(), w.actor, scim.Users, id, scim.Query{}, scim.Conditions{})
 		wantError(t, err, 404, "")
 		if page := w.list(t, scim.Users, filterQuery(`userName eq "anna"`)); page.TotalResults != 0 {
-			t.Errorf("%s: it is still found", policy)
+			t.Errorf("%s: the deleted user is still listed", policy)
 		}
 		if seen := w.get(t, scim.Groups, g); len(seen.Members) != 0 {
-			t.Errorf("%s: it is still a member", policy)
+			t.Errorf("%s: the deleted user is still a member", policy)
 		}
 		if newID := w.create(t, scim.Users, userJSON("Anna")); newID == id {
-			t.Errorf("%s: the id was given twice", policy)
+			t.Errorf("%s: the ID was reused", policy)
 		}
 		if _, ok := w.currentOrganization().DeletedUser(directory.ResourceID(id)); !ok {
-			t.Errorf("%s: nothing is kept for the owner", policy)
+			t.Errorf("%s: the ledger has no record of the deleted user", policy)
 		}
 	}
 }

@@ -39,7 +39,7 @@ const maxQueryBytes = 16 << 10
 func ParseQuery(raw string) (Query, error) {
 	var q Query
 	if len(raw) > maxQueryBytes {
-		return q, badRequest(schema.InvalidValue, "the query has %d bytes; at most %d are allowed, use .search for more", len(raw), maxQueryBytes)
+		return q, badRequest(schema.InvalidValue, "the query string has %d bytes, but at most %d are allowed; use POST /.search for longer queries", len(raw), maxQueryBytes)
 	}
 	for raw != "" {
 		var pair string
@@ -72,7 +72,7 @@ func (q *Query) setParameter(name, value string) error {
 		if name == "filter" {
 			scimType = schema.InvalidFilter
 		}
-		return badRequest(scimType, "the parameter %s is not percent-encoded as it should be", schema.Quote(name))
+		return badRequest(scimType, "parameter %s has invalid percent-encoding", schema.Quote(name))
 	}
 	switch name {
 	case "filter":

@@ -26,7 +26,7 @@ func TestParseQuery(t *testing.T) {
 		got, err := scim.ParseQuery(raw)
 		if strings.Contains(raw, "%zz") {
 			if err == nil {
-				t.Errorf("%s: a broken escape passed", raw)
+				t.Errorf("%s: an invalid escape was accepted", raw)
 			}
 			continue
 		}

@@ -132,7 +132,7 @@ func TestUnprovisionedUsers_areHidden(t *testing.T) {
 	_, deleteErr := w.Delete(t.Context(), w.actor, scim.Users, id, scim.Conditions{})
 	for _, err := range []error{getErr, putErr, deleteErr} {
 		if err == nil || scim.ToError(err).Status != 404 {
-			t.Errorf("the root user answers %v", err)
+			t.Errorf("request for the root user: got %v, want 404", err)
 		}
 	}
 	if members := w.memberIDs(t, w.create(t, scim.Groups, groupJSON("g", visible[0], id))); !slices.Equal(members, visible[:1]) {
@@ -142,7 +142,7 @@ func TestUnprovisionedUsers_areHidden(t *testing.T) {
 	wantError(t, err, 400, "invalidValue")
 	_, err = w.Create(t.Context(), w.actor, scim.Users, []byte(userJSON("ROOT")), scim.Query{})
 	if scimErr := scim.ToError(err); scimErr.Status != 409 || strings.Contains(scimErr.Detail, id) || !strings.Contains(scimErr.Detail, "not provisioned") {
-		t.Errorf("a taken name answers %+v", scimErr)
+		t.Errorf("duplicate name: got %+v", scimErr)
 	}
 }
 
@@ -269,13 +269,13 @@ func TestCursors_surviveDeletions(t *testing.T) {
 					t.Fatal(err)
 				}
 				if page > 20 {
-					t.Fatal("the walk does not end")
+					t.Fatal("pagination does not end")
 				}
 			}
 			slices.Sort(seen)
 			slices.Sort(all)
 			if !slices.Equal(seen, all) {
-				t.Errorf("the walk saw %d of %d", len(seen), len(all))
+				t.Errorf("pagination returned %d of %d users", len(seen), len(all))
 			}
 		})
 	}
@@ -310,14 +310,14 @@ func TestCursors_rejectChangedQueryOrExpiredCursor(t *testing.T) {
 		raw   string
 		want  string
 	}{
-		"as it was":      {w.actor, scim.Users, "count=2&cursor=" + next, ""},
+		"unchanged":      {w.actor, scim.Users, "count=2&cursor=" + next, ""},
 		"another token":  {second, scim.Users, "count=2&cursor=" + next, "invalidCursor"},
 		"another kind":   {w.actor, scim.Groups, "count=2&cursor=" + next, "invalidCursor"},
 		"another filter": {w.actor, scim.Users, "count=2&filter=active+pr&cursor=" + next, "invalidCursor"},
 		"another order":  {w.actor, scim.Users, "count=2&sortBy=title&cursor=" + next, "invalidCursor"},
 		"another count":  {w.actor, scim.Users, "count=3&cursor=" + next, "invalidCount"},
-		"cut":            {w.actor, scim.Users, "count=2&cursor=" + next[1:], "invalidCursor"},
-		"nonsense":       {w.actor, scim.Users, "count=2&cursor=@", "invalidCursor"},
+		"truncated":      {w.actor, scim.Users, "count=2&cursor=" + next[1:], "invalidCursor"},
+		"malformed":      {w.actor, scim.Users, "count=2&cursor=@", "invalidCursor"},
 	} {
 		if got := try(c.actor, c.kind, c.raw); got != c.want {
 			t.Errorf("%s gives %q, want %q", name, got, c.want)
@@ -369,11 +369,11 @@ func TestListAll(t *testing.T) {
 		}
 	}
 	if page := listAll("sortBy=displayName&count=1"); page.Resources[0].DisplayName != "g0" {
-		t.Errorf("users, who have no displayName, come before %v", page.Resources)
+		t.Errorf("users without a displayName must sort last, got %v first", page.Resources)
 	}
 	q, _ := scim.ParseQuery("sortBy=nothing")
 	if _, err := w.ListAll(t.Context(), w.actor, q); err == nil {
-		t.Error("an order by an unknown attribute was accepted")
+		t.Error("sortBy with an unknown attribute was accepted")
 	}
 }
 

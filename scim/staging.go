@@ -62,7 +62,7 @@ func isStagingExpired(err error) bool {
 // staged. It returns any other error unchanged.
 func retryIfStagingFull(err error, members int) error {
 	if directory.KindOf(err) == directory.KindTooLarge && members <= directory.MaxStagedNumbers {
-		return directory.Unavailable(time.Duration(directory.StagedTTL)*time.Microsecond/4, err, "too many large changes of members wait")
+		return directory.Unavailable(time.Duration(directory.StagedTTL)*time.Microsecond/4, err, "too many large membership changes are pending")
 	}
 	return err
 }

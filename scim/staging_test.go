@@ -50,7 +50,7 @@ func (w *testEnv) allowGroupSizes(t testing.TB, allowed ...int) {
 	w.ledger.BeforeApply(func(command.Command) error {
 		for g := range w.currentOrganization().AllGroups() {
 			if n := w.currentOrganization().MembersUpTo(g.Number, 1<<30); !slices.Contains(allowed, n) {
-				t.Errorf("the group has %d members in between", n)
+				t.Errorf("a partially applied change is visible: the group has %d members", n)
 			}
 		}
 		return nil
@@ -86,7 +86,7 @@ func TestStaging_appliesLargeChangeAtomically(t *testing.T) {
 		t.Fatalf("%d members", len(got))
 	}
 	if n, _ := w.currentOrganization().StagedCounts(); n != 0 {
-		t.Errorf("%d changes still wait", n)
+		t.Errorf("%d changes are still staged", n)
 	}
 	var log []string
 	for _, row := range w.syncRows(t) {
@@ -127,7 +127,7 @@ func TestStaging_retriesExpiredChange(t *testing.T) {
 	_, err := w.Create(t.Context(), w.actor, scim.Groups, []byte(groupJSON("h", users...)), scim.Query{})
 	wantError(t, err, 503, "")
 	for range w.currentOrganization().GroupsByName("h") {
-		t.Error("half a group is there")
+		t.Error("a partially created group exists")
 	}
 }
 
@@ -137,7 +137,7 @@ func TestStaging_rejectsConflictsAndFullQueue(t *testing.T) {
 	w := newTestEnv(t)
 	users := w.populate(t, largeChange)
 	if n := len(w.memberIDs(t, w.create(t, scim.Groups, groupJSON("all", append(users, "nobody")...)))); n != largeChange {
-		t.Errorf("one who does not exist leaves %d members", n)
+		t.Errorf("a request with one unknown member created a group with %d members", n)
 	}
 	g := w.create(t, scim.Groups, groupJSON("g"))
 	w.create(t, scim.Groups, groupJSON("taken"))
@@ -146,14 +146,14 @@ func TestStaging_rejectsConflictsAndFullQueue(t *testing.T) {
 	_, err = w.replace(scim.Groups, g, groupJSON("Taken", users...), scim.Conditions{})
 	wantError(t, err, 409, "uniqueness")
 	if n, _ := w.currentOrganization().StagedCounts(); n != 0 {
-		t.Errorf("%d changes wait", n)
+		t.Errorf("%d changes are staged, want 0", n)
 	}
 	for i := range directory.MaxStagedChanges {
 		w.ledger.MustApply(w.org, &command.StageMembers{Change: directory.ChangeID{byte(i + 1)}, Add: []directory.ResourceID{directory.ResourceID(users[0])}})
 	}
 	_, err = w.Create(t.Context(), w.actor, scim.Groups, []byte(groupJSON("x", users...)), scim.Query{})
 	if scimErr := wantError(t, err, 503, ""); scimErr.RetryAfter != 30 {
-		t.Errorf("come back after %d s", scimErr.RetryAfter)
+		t.Errorf("Retry-After is %d s, want 30", scimErr.RetryAfter)
 	}
 	// Small changes still succeed.
 	w.patch(t, scim.Groups, g, `{"op":"add","path":"members","value":`+memberValuesJSON(users[:directory.MaxStagedIDs])+`}`)

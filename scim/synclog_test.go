@@ -81,7 +81,7 @@ func TestSyncLog_recordsEachEffectiveWrite(t *testing.T) {
 			t.Errorf("row %d: %+v", i, r)
 		}
 		if strings.Contains(fmt.Sprintf("%+v", r), "secret-") {
-			t.Errorf("row %d holds a password: %+v", i, r)
+			t.Errorf("row %d contains a password: %+v", i, r)
 		}
 	}
 }
@@ -122,7 +122,7 @@ func TestSyncLog_recordsRejectedRequests(t *testing.T) {
 	wantRejected := func(_ scim.Response, err error) {
 		t.Helper()
 		if err == nil {
-			t.Error("it was accepted")
+			t.Error("the request was accepted")
 		}
 	}
 	wantRejected(w.Create(t.Context(), w.actor, scim.Users, []byte(`{"schemas":["`+userURN+`"],"userName":"ANNA","password":"secret-1"}`), scim.Query{}))
@@ -172,7 +172,7 @@ func TestSyncLog_recordsRejectedRequests(t *testing.T) {
 			t.Errorf("row %d: %+v", i, r)
 		}
 		if strings.Contains(fmt.Sprintf("%+v", r), "secret-") {
-			t.Errorf("row %d holds a secret: %+v", i, r)
+			t.Errorf("row %d contains a secret: %+v", i, r)
 		}
 	}
 }
@@ -214,21 +214,21 @@ func TestDryRun(t *testing.T) {
 		body    string // substring of the response body
 		effects string
 	}{
-		"create": {api.ScimTrial{Method: "POST", Path: "/Users", Body: []byte(userJSON("new"))}, 201, `"userName":"new"`, "POST User/new true [] [] []"},
-		"taken":  {api.ScimTrial{Method: "POST", Path: "Users", Body: []byte(userJSON("ANNA"))}, 409, "uniqueness", ""},
+		"create":         {api.ScimTrial{Method: "POST", Path: "/Users", Body: []byte(userJSON("new"))}, 201, `"userName":"new"`, "POST User/new true [] [] []"},
+		"duplicate name": {api.ScimTrial{Method: "POST", Path: "Users", Body: []byte(userJSON("ANNA"))}, 409, "uniqueness", ""},
 		"patch": {api.ScimTrial{Method: "PATCH", Path: "/Users/" + a, Body: []byte(patchBody(`{"op":"Add","path":"title","value":"T"}`))}, 200, `"title":"T"`,
 			"PATCH User/anna true [title] [] []"},
-		"no-op":   {api.ScimTrial{Method: "PATCH", Path: "/Users/" + a, Body: []byte(patchBody(`{"op":"add","path":"active","value":true}`))}, 200, "anna", ""},
-		"members": {api.ScimTrial{Method: "PUT", Path: "/Groups/" + g, Body: []byte(groupJSON("crew", b))}, 200, b, "PUT Group/crew true [displayName members] [" + b + "] [" + a + "]"},
-		"delete":  {api.ScimTrial{Method: "DELETE", Path: "/Users/" + a}, 204, "", "DELETE User/anna true [] [] []"},
-		"stale":   {api.ScimTrial{Method: "DELETE", Path: "/Users/" + a, IfMatch: `W/"0"`}, 412, "If-Match", ""},
-		"gone":    {api.ScimTrial{Method: "GET", Path: "/Users/nobody"}, 404, "nobody", ""},
-		"list":    {api.ScimTrial{Method: "GET", Path: "/Users?" + filterQuery(`userName eq "bert"`)}, 200, `"totalResults":1`, ""},
-		"root":    {api.ScimTrial{Method: "GET", Path: "/"}, 200, `"totalResults":3`, ""},
-		"search":  {api.ScimTrial{Method: "POST", Path: "/.search", Body: []byte(`{"filter":"displayName eq \"team\""}`)}, 200, `"totalResults":1`, ""},
-		"nowhere": {api.ScimTrial{Method: "GET", Path: "/Printers"}, 404, "Printers", ""},
-		"method":  {api.ScimTrial{Method: "DELETE", Path: "/Users"}, 405, "DELETE", ""},
-		"query":   {api.ScimTrial{Method: "GET", Path: "/Users?count=x"}, 400, "count", ""},
+		"no-op":            {api.ScimTrial{Method: "PATCH", Path: "/Users/" + a, Body: []byte(patchBody(`{"op":"add","path":"active","value":true}`))}, 200, "anna", ""},
+		"members":          {api.ScimTrial{Method: "PUT", Path: "/Groups/" + g, Body: []byte(groupJSON("crew", b))}, 200, b, "PUT Group/crew true [displayName members] [" + b + "] [" + a + "]"},
+		"delete":           {api.ScimTrial{Method: "DELETE", Path: "/Users/" + a}, 204, "", "DELETE User/anna true [] [] []"},
+		"stale":            {api.ScimTrial{Method: "DELETE", Path: "/Users/" + a, IfMatch: `W/"0"`}, 412, "If-Match", ""},
+		"not found":        {api.ScimTrial{Method: "GET", Path: "/Users/nobody"}, 404, "nobody", ""},
+		"list":             {api.ScimTrial{Method: "GET", Path: "/Users?" + filterQuery(`userName eq "bert"`)}, 200, `"totalResults":1`, ""},
+		"root":             {api.ScimTrial{Method: "GET", Path: "/"}, 200, `"totalResults":3`, ""},
+		"search":           {api.ScimTrial{Method: "POST", Path: "/.search", Body: []byte(`{"filter":"displayName eq \"team\""}`)}, 200, `"totalResults":1`, ""},
+		"unknown endpoint": {api.ScimTrial{Method: "GET", Path: "/Printers"}, 404, "Printers", ""},
+		"method":           {api.ScimTrial{Method: "DELETE", Path: "/Users"}, 405, "DELETE", ""},
+		"query":            {api.ScimTrial{Method: "GET", Path: "/Users?count=x"}, 400, "count", ""},
 		"bulk": {api.ScimTrial{Method: "POST", Path: "/Bulk", Body: fmt.Appendf(nil, `{"schemas":[%q],"Operations":[%s,%s]}`, scim.BulkRequestURN,
 			bulkPost("Users", "n", userJSON("new")), bulkPost("Groups", "h", groupJSON("h", "bulkId:n")))}, 200, `"201"`, "POST User/new true [] [] [] POST Group/h true [] [*] []"},
 	} {
@@ -250,7 +250,7 @@ func TestDryRun(t *testing.T) {
 		}
 	}
 	if len(w.syncRows(t)) != before || w.ledger.FSM.View().Seq() != seq {
-		t.Error("a dry run left something behind")
+		t.Error("a dry run changed the ledger or the sync log")
 	}
 	if _, err := w.DryRun(t.Context(), api.Call{Organization: "nowhere"}, api.ScimTrial{Method: "GET"}); directory.KindOf(err) != directory.KindNotFound {
 		t.Errorf("an unknown organization: %v", err)
@@ -292,6 +292,6 @@ func TestReplay(t *testing.T) {
 		t.Errorf("got  %q\nwant %q", got, want)
 	}
 	if _, err := w.Replay(t.Context(), api.Call{Organization: string(w.org), ID: directory.FormatPair(1<<40, 0)}, api.None{}); directory.KindOf(err) != directory.KindNotFound {
-		t.Errorf("a row that is not there: %v", err)
+		t.Errorf("replaying a missing row: %v", err)
 	}
 }

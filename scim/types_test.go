@@ -73,7 +73,7 @@ func TestCustomSchemas_omitEmptyExtension(t *testing.T) {
 			}
 			stored, _ := w.currentOrganization().User(directory.ResourceID(id))
 			if err != nil || strings.Contains(string(r.Body), deskURN) || strings.Contains(stored.Attributes.Text(), deskURN) {
-				t.Errorf("%s %s: %v\nanswer %s\nstored %s", c.method, c.body, err, r.Body, stored.Attributes)
+				t.Errorf("%s %s: %v\nresponse %s\nstored %s", c.method, c.body, err, r.Body, stored.Attributes)
 			}
 		}
 	}
@@ -101,7 +101,7 @@ func TestCustomSchemas_behaveLikeStandardAttributes(t *testing.T) {
 	}
 	r, err = w.Get(t.Context(), w.actor, scim.Users, id, scim.Query{Attributes: []string{badgeURN + ":note"}}, scim.Conditions{})
 	if err != nil || !strings.Contains(string(r.Body), "hush") || strings.Contains(string(r.Body), "floors") {
-		t.Errorf("what was asked for is %s, %v", r.Body, err)
+		t.Errorf("response with a requested attribute: %s, %v", r.Body, err)
 	}
 	for filter, want := range map[string]int{
 		badgeURN + `:number gt 6`:                               1,
@@ -119,11 +119,11 @@ func TestCustomSchemas_behaveLikeStandardAttributes(t *testing.T) {
 	}
 	w.patch(t, scim.Users, id, `{"op":"add","path":"`+deskURN+`:floors","value":["3"]},{"op":"replace","value":{"`+badgeURN+`":{"number":8,"pin":"secret-pin"}}}`)
 	if page := w.list(t, scim.Users, filterQuery(deskURN+`:floors eq "3" and `+badgeURN+`:number eq 8`)); page.TotalResults != 1 {
-		t.Error("the PATCH is lost")
+		t.Error("the PATCH had no effect")
 	}
 	w.patch(t, scim.Groups, g, `{"op":"remove","path":"`+siteURN+`"}`)
 	if page := w.list(t, scim.Groups, filterQuery(siteURN+`:city pr`)); page.TotalResults != 0 {
-		t.Error("the removal is lost")
+		t.Error("the removal had no effect")
 	}
 
 	// A PUT that omits the extension removes its values, except for the immutable ones.
@@ -131,7 +131,7 @@ func TestCustomSchemas_behaveLikeStandardAttributes(t *testing.T) {
 		t.Fatal(err)
 	}
 	if page := w.list(t, scim.Users, filterQuery(badgeURN+`:since pr and not (`+badgeURN+`:number pr)`)); page.TotalResults != 1 {
-		t.Error("the immutable value did not stay, or the others did")
+		t.Error("the PUT must keep the immutable value and remove the others")
 	}
 	_, err = w.replace(scim.Users, id, fmt.Sprintf(`{"schemas":[%q],"userName":"anna",%q:{"since":"2021-01-01T00:00:00Z","pin":"secret-pin"}}`, userURN, badgeURN), scim.Conditions{})
 	wantError(t, err, 400, "mutability")
@@ -210,11 +210,11 @@ func TestCustomSchemas_workOnLaggingNode(t *testing.T) {
 		w.actor, w.actor.Profile = actor, profile
 		id := w.create(t, scim.Users, fmt.Sprintf(`{"schemas":[%q,%q],"userName":%q,%[2]q:{"number":1}}`, userURN, badgeURN, profile))
 		if page := w.list(t, scim.Users, filterQuery(badgeURN+`:number eq 1`)); page.TotalResults != 1 {
-			t.Errorf("%s: the create lost it", profile)
+			t.Errorf("%s: the POST dropped the custom attribute", profile)
 		}
 		w.patch(t, scim.Users, id, `{"op":"replace","path":"`+badgeURN+`:number","value":2}`)
 		if page := w.list(t, scim.Users, filterQuery(badgeURN+`:number eq 2`)); page.TotalResults != 1 {
-			t.Errorf("%s: the PATCH lost it", profile)
+			t.Errorf("%s: the PATCH dropped the custom attribute", profile)
 		}
 		if _, err := w.Delete(t.Context(), w.actor, scim.Users, id, scim.Conditions{}); err != nil {
 			t.Error(err)

@@ -152,7 +152,7 @@ func (r *request) resolveCreateConflict(ctx context.Context, fields command.User
 	}
 	result, err := r.propose(ctx, &command.ReplaceUser{ID: existing.ID, ExpectVersion: existing.Version, UserFields: fields, Adopt: imported})
 	if kind := directory.KindOf(err); kind == directory.KindStale || kind == directory.KindNotFound {
-		return Response{}, directory.Unavailable(0, err, "another write to this user came first")
+		return Response{}, directory.Unavailable(0, err, "the user was changed concurrently")
 	}
 	if err != nil {
 		return Response{}, explainConflict(v.Organization, Users, "userName", fields.UserName, err)

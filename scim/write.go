@@ -57,7 +57,7 @@ func (r *request) mutate(ctx context.Context, id string, c Conditions, m mutatio
 			defer lock.Unlock()
 		}
 		if tries == maxTries {
-			return Response{}, directory.Unavailable(0, err, "other writes came first %d times", tries)
+			return Response{}, directory.Unavailable(0, err, "the write conflicted with concurrent writes %d times", tries)
 		}
 	}
 }
@@ -196,11 +196,10 @@ func explainConflict(o *state.Organization, kind Kind, attribute, value string, 
 	}
 	detail := "is already taken by another " + kind.String()
 	if kind == Groups {
-		detail += "; groups may share a name if each has an externalId of its own"
+		detail += "; groups can only share a name if each has its own externalId"
 	}
 	if existing, ok := findByUniqueName(o, kind, value); ok && !existing.isVisible() {
-		detail = "is held by somebody who was not provisioned through SCIM; an owner of the organization can rename them, or hand them over with: " +
-			"domicile user convert " + o.Record().Slug + " " + schema.Quote(value) + " --to scim"
+		detail = "is already taken by a user who was not provisioned through SCIM; an owner of the organization can rename that user, or hand the user over with: domicile user convert " + o.Record().Slug + " " + schema.Quote(value) + " --to scim"
 	}
 	return directory.Errorf(directory.KindConflict, attribute, "%s %s %s", attribute, schema.Quote(value), detail)
 }

@@ -89,15 +89,15 @@ func TestMembers_changesByIDDoNotConflict(t *testing.T) {
 		t.Errorf("%d commands for two changes", n)
 	}
 	if page := decodeBody(t, r); len(page.Members) != 2 || r.Status != 200 {
-		t.Errorf("the answer is %d with %+v", r.Status, page.Members)
+		t.Errorf("got status %d with members %+v", r.Status, page.Members)
 	}
 
 	for name, operations := range map[string]string{
-		"add who is in":      `{"op":"add","path":"members","value":[{"value":"` + a + `"},{"value":"` + b + `"}]}`,
-		"remove who is not":  `{"op":"remove","path":"members[value eq \"` + g + `\"]"},{"op":"remove","path":"members","value":[{"value":"nobody"}]}`,
-		"same name":          `{"op":"replace","value":{"displayName":"g"}}`,
-		"the same list":      `{"op":"replace","path":"members","value":[{"value":"` + b + `"},{"value":"` + a + `"}]}`,
-		"a filter that fits": `{"op":"remove","path":"members[display eq \"z\"]"}`,
+		"add existing members":     `{"op":"add","path":"members","value":[{"value":"` + a + `"},{"value":"` + b + `"}]}`,
+		"remove non-members":       `{"op":"remove","path":"members[value eq \"` + g + `\"]"},{"op":"remove","path":"members","value":[{"value":"nobody"}]}`,
+		"same name":                `{"op":"replace","value":{"displayName":"g"}}`,
+		"the same list":            `{"op":"replace","path":"members","value":[{"value":"` + b + `"},{"value":"` + a + `"}]}`,
+		"a filter without matches": `{"op":"remove","path":"members[display eq \"z\"]"}`,
 	} {
 		before := w.ledger.FSM.View().Seq()
 		resp := w.patch(t, scim.Groups, g, operations)
@@ -111,7 +111,7 @@ func TestMembers_changesByIDDoNotConflict(t *testing.T) {
 	}
 	w.patch(t, scim.Groups, g, `{"op":"remove","path":"members[display eq \"A\"]"}`)
 	if remaining := w.memberIDs(t, g); !slices.Equal(remaining, []string{b}) {
-		t.Errorf("left are %v", remaining)
+		t.Errorf("remaining members are %v", remaining)
 	}
 	_, err = w.tryPatch(scim.Groups, g, `{"op":"add","path":"members","value":[{"value":"`+g+`"}]}`, scim.Conditions{})
 	wantError(t, err, 400, "invalidValue")
@@ -203,10 +203,10 @@ func TestCreateUser_reactivatesInactiveUser(t *testing.T) {
 	_, err = w.Create(t.Context(), strict, scim.Users, []byte(body("e1", true)), scim.Query{})
 	wantError(t, err, 409, "uniqueness")
 	if gotID := w.create(t, scim.Users, body("e1", true)); gotID != id {
-		t.Errorf("came back as %s, was %s", gotID, id)
+		t.Errorf("the reactivated user has ID %s, want %s", gotID, id)
 	}
 	if a := w.get(t, scim.Users, id); a.Active == nil || !*a.Active {
-		t.Error("came back inactive")
+		t.Error("the user was not reactivated")
 	}
 }
 
@@ -220,11 +220,11 @@ func TestReplaceUser_keepsOmittedActiveAndExternalID(t *testing.T) {
 		t.Fatal(err)
 	}
 	if text := string(r.Body); !strings.Contains(text, `"active":false`) || !strings.Contains(text, `"externalId":"e"`) || strings.Contains(text, `"title"`) {
-		t.Errorf("it is %s", text)
+		t.Errorf("the user is %s", text)
 	}
 	repeated, err := w.replace(scim.Users, id, userJSON("u"), scim.Conditions{IfMatch: r.ETag})
 	if err != nil || !repeated.NoOp || repeated.ETag != r.ETag {
-		t.Errorf("the same again: %+v, %v", repeated, err)
+		t.Errorf("repeated PUT: %+v, %v", repeated, err)
 	}
 	w.actor.Profile = directory.ProfileStrict
 	if r, err = w.replace(scim.Users, id, userJSON("u"), scim.Conditions{}); err != nil || strings.Contains(string(r.Body), "externalId") {
@@ -233,7 +233,7 @@ func TestReplaceUser_keepsOmittedActiveAndExternalID(t *testing.T) {
 	_, err = w.tryPatch(scim.Users, id, `{"op":"remove","path":"active"}`, scim.Conditions{})
 	wantError(t, err, 400, "mutability")
 	if a := w.get(t, scim.Users, id); a.Active == nil || *a.Active {
-		t.Error("removing the status turned a user on")
+		t.Error("removing active activated the user")
 	}
 }
 
@@ -248,18 +248,18 @@ func TestPatch_responseDependsOnSizeAndPrefer(t *testing.T) {
 	g := w.create(t, scim.Groups, groupJSON("g", users[:200]...))
 	add, remove := `{"op":"add","path":"members","value":[{"value":"`+users[200]+`"}]}`, `{"op":"remove","path":"members[value eq \"`+users[200]+`\"]"}`
 	if r := w.patch(t, scim.Groups, g, add); r.Status != 204 || r.Body != nil || r.ETag == "" || r.Location == "" {
-		t.Errorf("a large group answers %d", r.Status)
+		t.Errorf("large group: got status %d", r.Status)
 	}
 	if r := w.patch(t, scim.Groups, g, remove); r.Status != 200 || len(decodeBody(t, r).Members) != 200 {
-		t.Errorf("a group of 200 answers %d", r.Status)
+		t.Errorf("group with 200 members: got status %d", r.Status)
 	}
 	r, err := w.tryPatch(scim.Groups, g, add, scim.Conditions{Prefer: "respond-async, return=representation"})
 	if err != nil || len(decodeBody(t, r).Members) != 201 {
-		t.Errorf("as preferred: %d, %v", r.Status, err)
+		t.Errorf("return=representation: %d, %v", r.Status, err)
 	}
 	r, err = w.tryPatch(scim.Groups, g, remove, scim.Conditions{Prefer: "return = minimal"})
 	if err != nil || r.Status != 204 {
-		t.Errorf("as preferred: %d, %v", r.Status, err)
+		t.Errorf("return=minimal: %d, %v", r.Status, err)
 	}
 	body := []byte(`{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[` + add + `]}`)
 	r, err = w.Patch(t.Context(), w.actor, scim.Groups, g, body, scim.Query{Excluded: []string{"members"}}, scim.Conditions{})
@@ -268,7 +268,7 @@ func TestPatch_responseDependsOnSizeAndPrefer(t *testing.T) {
 	}
 	r, err = w.tryPatch(scim.Users, users[0], `{"op":"add","path":"title","value":"x"}`, scim.Conditions{Prefer: "return=minimal"})
 	if err != nil || r.Status != 204 || r.Body != nil {
-		t.Errorf("a user, as preferred: %d, %v", r.Status, err)
+		t.Errorf("user with return=minimal: %d, %v", r.Status, err)
 	}
 }
 

@@ -32,9 +32,9 @@ func ParseDomain(text string) (string, error) {
 	case ok && directory.ValidateDomain(host) == nil:
 		return host, nil
 	case strings.Contains(name, "*"):
-		return "", message.Errorf("%q is not a domain name: * stands for nothing, name each domain", truncate(input))
+		return "", message.Errorf("%q is not a domain name; wildcards are not supported, so list each domain", truncate(input))
 	}
-	return "", message.Errorf("%q is not a domain name: write it like acme.example", truncate(input))
+	return "", message.Errorf("%q is not a domain name; use a format like acme.example", truncate(input))
 }
 
 // toASCII returns the ASCII form (IDNA) of an internationalized domain, such as bücher.example. Full-width letters are
@@ -79,7 +79,7 @@ func ParseEmail(text string) (string, error) {
 			return address, nil
 		}
 	}
-	return "", message.Errorf("%q is not an e-mail address: write it like kim@acme.example", truncate(input))
+	return "", message.Errorf("%q is not an email address; use a format like kim@acme.example", truncate(input))
 }
 
 // splitAddresses splits a list of email addresses. Each address may have a display name, which may contain commas.
@@ -124,7 +124,7 @@ func ParseURL(text string) (string, error) {
 	}
 	host, _, _ := strings.Cut(address, "/")
 	if name, err := ParseDomain(host); err != nil || host == "" || name != lowerASCII(host) {
-		return "", message.Errorf("%q is not a web address: write it like https://acme.example/events", truncate(address))
+		return "", message.Errorf("%q is not a URL; use a format like https://acme.example/events", truncate(address))
 	}
 	return "https://" + address, nil
 }
@@ -139,11 +139,11 @@ func ParseURI(text string) (string, error) {
 	before, _, _ := strings.Cut(address, "?")
 	switch {
 	case strings.ContainsFunc(address, IsBlank) || strings.Count(before, "://") > 1 && strings.ContainsAny(before, ",;|"):
-		return "", message.Errorf("%q has a space or several addresses in it: give each address by itself", truncate(address))
+		return "", message.Errorf("%q contains a space or multiple URLs; specify each URL separately", truncate(address))
 	case strings.ContainsRune(before, '*'):
-		return "", message.Errorf("%q: addresses are compared to the letter, * stands for nothing; give each address", truncate(address))
+		return "", message.Errorf("%q contains a wildcard, but URLs must match exactly; list each URL", truncate(address))
 	case strings.ContainsAny(address, "\"<>`“”„«»"):
-		return "", message.Errorf("%q has quotes in it: give the address alone", truncate(address))
+		return "", message.Errorf("%q contains quotes; specify only the URL", truncate(address))
 	}
 	return address, nil
 }

@@ -17,7 +17,7 @@ func FuzzColor(f *testing.F) {
 	f.Fuzz(func(t *testing.T, given string) {
 		parsed, _ := text.ParseColor(given)
 		if reparsed, err := text.ParseColor(parsed); !plain.MatchString(parsed) || reparsed != parsed || err != nil {
-			t.Errorf("%q is read as %q, and that as %q: %v", given, parsed, reparsed, err)
+			t.Errorf("%q parses as %q, which parses as %q: %v", given, parsed, reparsed, err)
 		}
 	})
 }

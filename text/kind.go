@@ -55,7 +55,7 @@ func (k Kind) Parse(text string) (string, error) {
 		case err == nil && len(all) == 1:
 			return all[0], nil
 		case err == nil:
-			return "", message.Errorf("%q has several in it: give one", truncate(text))
+			return "", message.Errorf("%q contains multiple values; specify only one", truncate(text))
 		}
 	}
 	return k.parse(text)

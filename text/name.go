@@ -88,7 +88,7 @@ func ParsePatterns(text string) ([]string, error) {
 	for _, part := range strings.FieldsFunc(trimInput(text), func(r rune) bool { return strings.ContainsRune(",;，；、\n\r", r) }) {
 		name, _ := ParseName(part)
 		if strings.HasPrefix(name, "^") || strings.HasSuffix(name, "$") || strings.Contains(name, ".*") || strings.HasPrefix(name, "%") || strings.HasSuffix(name, "%") {
-			return nil, message.Errorf("%q is no filter: write the name of a group, with * for any text, such as %q", truncate(name), truncate(suggestPattern(name)))
+			return nil, message.Errorf("%q is not a valid filter; use a group name with * for any text, such as %q", truncate(name), truncate(suggestPattern(name)))
 		}
 		if name != "" {
 			all = append(all, name)

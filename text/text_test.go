@@ -15,7 +15,7 @@ func parseAs(t *testing.T, kind, given string) string {
 	t.Helper()
 	k, ok := text.KindOf(kind)
 	if !ok {
-		t.Fatalf("there is no kind %q", kind)
+		t.Fatalf("unknown kind %q", kind)
 	}
 	all, err := k.ParseList(given)
 	if err != nil {
@@ -28,11 +28,11 @@ func parseAs(t *testing.T, kind, given string) string {
 func TestKinds_normalizeOrRejectInput(t *testing.T) {
 	for kind, spellings := range texttest.Spellings {
 		if len(spellings) < 30 && kind != "prose" && kind != "exact" { // these two kinds do almost no normalization
-			t.Errorf("%s has %d spellings only", kind, len(spellings))
+			t.Errorf("%s has only %d examples", kind, len(spellings))
 		}
 		for given, want := range spellings {
 			if got := parseAs(t, kind, given); got != want {
-				t.Errorf("%s: %q was read as %q, want %q", kind, given, got, want)
+				t.Errorf("%s: %q was parsed as %q, want %q", kind, given, got, want)
 			}
 		}
 	}
@@ -52,11 +52,11 @@ func TestParsePatterns(t *testing.T) {
 			t.Errorf("%q: %v", given, err)
 		}
 		if got != want {
-			t.Errorf("%q was read as %q, want %q", given, got, want)
+			t.Errorf("%q was parsed as %q, want %q", given, got, want)
 		}
 	}
 	if _, err := text.ParsePatterns("^eng-.*$"); err == nil || !strings.Contains(err.Error(), `such as "eng-*"`) {
-		t.Errorf("no hint how it is written: %v", err)
+		t.Errorf("the error does not suggest a pattern: %v", err)
 	}
 }
 
@@ -70,12 +70,12 @@ func TestParseDuration(t *testing.T) {
 		"45 min": 45 * time.Minute, "1h 30m": 90 * time.Minute, "90 sec": 90 * time.Second, "1 hr": time.Hour, "“2w”": 14 * day,
 	} {
 		if got, err := text.ParseDuration(given); err != nil || got != want {
-			t.Errorf("%q is %s, %v; want %s", given, got, err, want)
+			t.Errorf("ParseDuration(%q) = %s, %v; want %s", given, got, err, want)
 		}
 	}
 	for _, given := range []string{"", " ", "1", "30", "d", "1y", "1 year", "3 months", "5M", "-1d", "1d-1h", "106752d", "99999999999999999999d", "1e3d", "٣d", "1d1", strings.Repeat("1d", 1000)} {
 		if got, err := text.ParseDuration(given); err == nil {
-			t.Errorf("%q is %s", given, got)
+			t.Errorf("ParseDuration(%q) = %s, want an error", given, got)
 		}
 	}
 }
@@ -97,11 +97,11 @@ func TestParseTime(t *testing.T) {
 			got = at.UTC().Format(time.RFC3339)
 		}
 		if got != want {
-			t.Errorf("%q is %s, want %s", given, got, want)
+			t.Errorf("ParseTime(%q) = %s, want %s", given, got, want)
 		}
 	}
 	if begin, err := text.ParseDate("2030-01-31"); err != nil || begin.Format(time.RFC3339) != "2030-01-31T00:00:00Z" {
-		t.Errorf("the day begins %s, %v", begin, err)
+		t.Errorf("ParseDate returned %s, %v", begin, err)
 	}
 }
 
@@ -118,7 +118,7 @@ func TestParseChoices(t *testing.T) {
 			got = strings.Join(all, " | ")
 		}
 		if got != want {
-			t.Errorf("%q is %s, want %s", given, got, want)
+			t.Errorf("ParseChoices(%q) = %s, want %s", given, got, want)
 		}
 	}
 }
@@ -140,7 +140,7 @@ func FuzzKinds(f *testing.F) {
 		if all, listErr := k.ParseList(given); listErr == nil && err == nil {
 			for _, part := range append(all, one) {
 				if reparsed, err := k.Parse(part); err != nil || reparsed != part {
-					t.Errorf("%s: %q was read as %q, and that as %q, %v", kind, given, part, reparsed, err)
+					t.Errorf("%s: %q parses as %q, which parses as %q, %v", kind, given, part, reparsed, err)
 				}
 			}
 		}
@@ -160,10 +160,10 @@ func FuzzDuration(f *testing.F) {
 			return
 		}
 		if reparsed, err := text.ParseDuration(d.String()); err != nil || reparsed != d {
-			t.Fatalf("%q is %s, which is %s, %v", given, d, reparsed, err)
+			t.Fatalf("%q parses as %s, which parses as %s, %v", given, d, reparsed, err)
 		}
 		if std, err := time.ParseDuration(given); err == nil && std != d {
-			t.Fatalf("%q is %s, not %s", given, std, d)
+			t.Fatalf("%q: the standard library returns %s, but got %s", given, std, d)
 		}
 	})
 }

@@ -35,7 +35,7 @@ func ParseDuration(text string) (time.Duration, error) {
 	if d, err := time.ParseDuration(input); err == nil {
 		return d, nil
 	}
-	errInvalid := message.Errorf("%q is no duration; write it like 90m, 12h, 365d or 2w", truncate(input))
+	errInvalid := message.Errorf("%q is not a duration; use a format like 90m, 12h, 365d or 2w", truncate(input))
 	if input == "" || len(input) > maxDurationLen {
 		return 0, errInvalid
 	}
@@ -76,7 +76,7 @@ func ParseDate(text string) (time.Time, error) {
 			return day, nil
 		}
 	}
-	return time.Time{}, message.Errorf("%q is no day; write it like 2030-01-31", truncate(input))
+	return time.Time{}, message.Errorf("%q is not a date; use a format like 2030-01-31", truncate(input))
 }
 
 // ParseTime parses a time, which is in UTC unless it has a zone. A date means the end of that day, so "until January
@@ -114,5 +114,5 @@ func parseTimeOrDate(text string, offsetDays int) (time.Time, error) {
 	if day, err := ParseDate(input); err == nil {
 		return day.AddDate(0, 0, offsetDays), nil
 	}
-	return time.Time{}, message.Errorf("%q is no time; write it like 2030-01-31 or 2030-01-31T12:00:00Z", truncate(input))
+	return time.Time{}, message.Errorf("%q is not a date or time; use a format like 2030-01-31 or 2030-01-31T12:00:00Z", truncate(input))
 }

@@ -36,7 +36,7 @@ func (s *Service) Explain(ctx context.Context, call api.Call, in api.Explanation
 		return explainUnknownTeam(o, user, in.Of), nil
 	default:
 		ids := collections.Map(teams, func(t Team) string { return string(t.ID) + " (" + toAPITeamSummary(o, &t).Source + ")" })
-		return out, directory.Errorf(directory.KindInvalid, "of", "%s could be each of %d; say which by its id: %s", in.Of, len(ids), strings.Join(ids, ", "))
+		return out, directory.Errorf(directory.KindInvalid, "of", "%s matches %d teams; specify one by ID: %s", in.Of, len(ids), strings.Join(ids, ", "))
 	}
 	out.UserName, out.Outcome = user.UserName, explanationOutcome(o, user, &out)
 	return out, nil

@@ -319,7 +319,7 @@ func (s *Service) RestoreLoss(ctx context.Context, call api.Call, in api.LossRes
 		return api.LossRestored{}, err
 	}
 	if loss.Expired(s.now()) {
-		return api.LossRestored{}, directory.Errorf(directory.KindConflict, "", "it is too late to restore more: losses are kept for 30 days")
+		return api.LossRestored{}, directory.Errorf(directory.KindConflict, "", "this loss can no longer be restored; losses are kept for 30 days")
 	}
 	part, err := parseLossPart(o, loss, &in)
 	if err != nil {
@@ -348,7 +348,7 @@ func (s *Service) RestoreLoss(ctx context.Context, call api.Call, in api.LossRes
 	}
 	for _, id := range in.Users {
 		if wanted[id] {
-			return api.LossRestored{}, directory.Errorf(directory.KindInvalid, "users", "user %q lost nothing in this loss", directory.Truncate(id, 128))
+			return api.LossRestored{}, directory.Errorf(directory.KindInvalid, "users", "user %q was not affected by this loss", directory.Truncate(id, 128))
 		}
 	}
 	for batch := range slices.Chunk(ids, directory.MaxLossBatch) {
@@ -372,7 +372,7 @@ func parseLossPart(o *state.Organization, loss *directory.Loss, in *api.LossRest
 	for i, name := range in.Groups {
 		found := findLossGroups(o, loss, strings.TrimSpace(name))
 		if len(found) == 0 {
-			return part, directory.Errorf(directory.KindInvalid, fmt.Sprintf("groups.%d", i), "nobody lost anything through a group %q in this loss", directory.Truncate(name, 128))
+			return part, directory.Errorf(directory.KindInvalid, fmt.Sprintf("groups.%d", i), "no user lost access through group %q in this loss", directory.Truncate(name, 128))
 		}
 		part.Groups = append(part.Groups, found...)
 	}

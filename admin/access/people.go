@@ -83,13 +83,13 @@ func ResolveTeam(o *state.Organization, field, name string) (Team, error) {
 		switch {
 		case team.Key != key:
 		case team.HasDuplicateName:
-			return Team{}, directory.Errorf(directory.KindInvalid, field, "several teams are called %q: say which by its id", team.Name)
+			return Team{}, directory.Errorf(directory.KindInvalid, field, "more than one team is named %q; specify the team by ID", team.Name)
 		default:
 			return team, nil
 		}
 		break
 	}
-	return Team{}, directory.Errorf(directory.KindInvalid, field, "there is no team %q", directory.Truncate(name, 128))
+	return Team{}, directory.Errorf(directory.KindInvalid, field, "team %q not found", directory.Truncate(name, 128))
 }
 
 // NewInvitation builds an invitation with the role and teams that the request gives to the new user. The error is
@@ -99,7 +99,7 @@ func NewInvitation(o *state.Organization, call api.Call, in *api.NewUser) (comma
 	role := directory.RoleID(in.Role)
 	switch {
 	case in.Confirm && !call.Authority.AtLeast(api.Owner):
-		return invitation, directory.Errorf(directory.KindForbidden, "confirm", "only an owner may confirm this")
+		return invitation, directory.Errorf(directory.KindForbidden, "confirm", "only an owner can confirm this")
 	case role != "" && role != directory.RoleMember:
 		invitation.Grants = append(invitation.Grants, command.Grant{Role: role})
 	}

@@ -137,14 +137,14 @@ func (s *Service) CheckNotLastOwner(o *state.Organization, call api.Call, leavin
 			return nil
 		}
 	}
-	return directory.Errorf(directory.KindConflict, "", "this is the last owner: make somebody else an owner first")
+	return directory.Errorf(directory.KindConflict, "", "this user is the last owner; assign another owner first")
 }
 
 // CheckCanChangeEmail returns an error if an administrator tries to change another administrator's email address, which
 // would allow signing in as that user.
 func (s *Service) CheckCanChangeEmail(o *state.Organization, call api.Call, user *directory.User) error {
 	if !call.Authority.AtLeast(api.Owner) && call.User != string(user.ID) && o.Access(user, s.now()).Role == directory.RoleAdministrator {
-		return directory.Errorf(directory.KindForbidden, "email", "only an owner may change the address of another administrator")
+		return directory.Errorf(directory.KindForbidden, "email", "only an owner can change another administrator's email address")
 	}
 	return nil
 }

@@ -127,14 +127,14 @@ func previewWarnings(o *state.Organization, next *directory.Rules, d *Difference
 	var all []message.Message
 	warn := func(format string, args ...any) { all = append(all, message.New(format, args...)) }
 	if d.Lose*100 > d.People*maxLossPercent {
-		warn("%d of %d people lose access", d.Lose, d.People)
+		warn("%d of %d users would lose access", d.Lose, d.People)
 	}
 	losesOwner := func(r RoleDifference) bool { return r.Role == directory.RoleOwner && r.Lose > 0 }
 	if d.Owners <= 1 && slices.ContainsFunc(d.Roles, losesOwner) {
-		warn("%d of the organization's owners are left", d.Owners)
+		warn("%d of the organization's owners would remain", d.Owners)
 	}
 	if last, ok := o.LastSync(); ok && now-last < syncWindow {
-		warn("the identity provider is sending changes just now: the numbers may be others in a moment")
+		warn("the identity provider is currently sending changes, so these numbers may change")
 	}
 	active := next.Settings().ActiveRules()
 	mapped := make([]directory.ResourceID, 0, len(active.Roles)+len(active.Teams))
@@ -175,7 +175,7 @@ func previewWarnings(o *state.Organization, next *directory.Rules, d *Difference
 			warn(problem.format, group)
 		}
 		if more := len(problem.groups) - maxNamed; more > 0 {
-			warn("the same is true of %d other groups", more)
+			warn("the same applies to %d other groups", more)
 		}
 	}
 	return all

@@ -192,7 +192,7 @@ func TestCompare_matchesAppliedChange(t *testing.T) {
 		opts := access.CompareOptions{Size: 1 + w.IntN(4), Now: w.now()}
 		got := access.Compare(o, changed, opts)
 		want := referenceDifference(o, changed, w.now())
-		w.wantEqual("people who gain and lose", [2]int{got.Gain, got.Lose}, [2]int{want.Gain, want.Lose})
+		w.wantEqual("users who gain and lose access", [2]int{got.Gain, got.Lose}, [2]int{want.Gain, want.Lose})
 		w.wantEqual("teams", got.Teams, want.Teams)
 		w.wantEqual("roles", got.Roles, want.Roles)
 		paged := got.Page
@@ -202,9 +202,9 @@ func TestCompare_matchesAppliedChange(t *testing.T) {
 			page = access.Compare(o, changed, opts)
 			w.wantEqual("the digest of another page", page.Digest, got.Digest)
 		}
-		w.wantEqual("people on all pages", userIDsInPage(paged), userIDsInPage(want.Page))
+		w.wantEqual("users on all pages", userIDsInPage(paged), userIDsInPage(want.Page))
 		same := access.Compare(changed, changed, opts)
-		w.wantEqual("what the same settings change", []int{same.Gain, same.Lose, len(same.Teams), len(same.Roles)}, []int{0, 0, 0, 0})
+		w.wantEqual("difference between identical settings", []int{same.Gain, same.Lose, len(same.Teams), len(same.Roles)}, []int{0, 0, 0, 0})
 	})
 }
 
@@ -300,9 +300,9 @@ func TestPutAccess_canBeUndone(t *testing.T) {
 		}
 		undo := &command.PutAccess{ExpectVersion: changed.Rules().Settings().Version, Settings: *changed.AccessHistory()[len(changed.AccessHistory())-1]}
 		if changed = dryRunAll(w.FSM.View(), next, undo); changed == nil {
-			w.Fatal("the settings before were refused")
+			w.Fatal("restoring the previous settings was rejected")
 		}
-		w.wantEqual("access after other settings and back", deriveAllAccess(changed, w.now()), deriveAllAccess(o, w.now()))
+		w.wantEqual("access after changing and restoring the settings", deriveAllAccess(changed, w.now()), deriveAllAccess(o, w.now()))
 	})
 }
 
@@ -415,7 +415,7 @@ func TestFilter_matchesFullScan(t *testing.T) {
 					want[user.ID] = true
 				}
 			}
-			w.wantEqual("people who are "+string(role), found, want)
+			w.wantEqual("users with the role "+string(role), found, want)
 		}
 	})
 }
@@ -437,10 +437,10 @@ func TestTeams_matchesFullScan(t *testing.T) {
 			} else {
 				last = position
 			}
-			w.wantEqual("a mark that "+team.Name+" is twice", team.HasDuplicateName, names[team.Key] > 1)
+			w.wantEqual("whether "+team.Name+" is marked as a duplicate name", team.HasDuplicateName, names[team.Key] > 1)
 			found, ok := access.FindTeam(o, team.ID)
-			w.wantEqual("what is found of "+team.Name, found, team)
-			w.wantEqual("that it is found", ok, true)
+			w.wantEqual("lookup of "+team.Name, found, team)
+			w.wantEqual("whether the team was found", ok, true)
 		}
 		w.wantEqual("teams", got, want)
 	})

@@ -15,14 +15,14 @@ var scenarios = []struct {
 	steps string // one sentence per line, in the grammar of story_test.go
 	want  string
 }{
-	{"every group makes a team of its name", `
+	{"every group creates a team with the same name", `
 		the provider makes group Sales of Ada and Bob
 		the provider makes group Design of Ada`,
 		"Ada: member of Design, member of Sales; Bob: member of Sales"},
-	{"invited people and the root user are in no group's team", `
+	{"invited users and the root user do not join teams through groups", `
 		the provider makes group Sales of Ada and Dan and Rita`,
 		"Ada: member of Sales"},
-	{"a filter says which groups make teams; * stands for any text", `
+	{"a filter with wildcards selects the groups that create teams", `
 		the provider makes group SalesEurope of Ada
 		the provider makes group PreSales of Bob
 		the provider makes group Staff of Cleo
@@ -34,32 +34,32 @@ var scenarios = []struct {
 		the provider renames group Sales to Revenue
 		team Revenue is the one that was Sales`,
 		"Ada: member of Revenue; Dan: member of Revenue"},
-	{"a group that is renamed out of the filter retires its team", `
+	{"renaming a group so that the filter excludes it removes its team", `
 		the provider makes group Sales of Ada
 		only groups called sales make teams
 		the provider renames group Sales to Revenue
 		there is no team Revenue`,
 		""},
-	{"a group that vanishes retires its team", `
+	{"deleting a group removes its team", `
 		the provider makes group Sales of Ada
 		the provider deletes group Sales
 		there is no team Sales`,
 		""},
-	{"a group that vanishes leaves a team by hand to those who are in it by hand", `
+	{"deleting a group keeps its team for manually added members", `
 		the provider makes group Sales of Ada and Bob
 		an owner puts Bob into team Sales as administrator
 		the provider renames group Sales to Revenue
 		the provider deletes group Revenue
 		team Revenue is the one that was Sales`,
 		"Bob: administrator of Revenue"},
-	{"a group leaves no team to somebody who was in it by hand before", `
+	{"deleting a group removes its team if the manually added members have left", `
 		the provider makes group Sales of Ada
 		an owner puts Dan into team Sales
 		an owner takes Dan out of team Sales
 		the provider deletes group Sales
 		there is no team Sales`,
 		""},
-	{"a group that is deleted and comes again takes its old place", `
+	{"a recreated group takes over the team and mappings of the deleted one", `
 		the provider makes group Sales of Ada
 		group Sales makes people billing
 		an owner puts Dan into team Sales
@@ -68,25 +68,25 @@ var scenarios = []struct {
 		the provider makes group Sales of Bob
 		team Sales is the one that was Sales`,
 		"Bob: billing, member of Sales; Dan: member of Sales"},
-	{"after 30 days it is another group", `
+	{"a group recreated after 30 days is a different group", `
 		the provider makes group Sales of Ada
 		group Sales makes people billing
 		the provider deletes group Sales
 		31 days pass
 		the provider makes group Sales of Bob`,
 		"Bob: member of Sales"},
-	{"two groups of one name make two teams, and nobody merges them", `
+	{"two groups with the same name create two separate teams", `
 		the provider makes group Sales of Ada
 		the provider makes another group Sales of Bob
 		there are two teams Sales, and a list marks both`,
 		"Ada: member of Sales; Bob: member of Sales"},
-	{"a group of the name of a team by hand makes another team", `
+	{"a group with the name of a manual team creates a separate team", `
 		an owner makes team Sales
 		an owner puts Dan into team Sales as administrator
 		the provider makes group Sales of Ada
 		there are two teams Sales, and a list marks both`,
 		"Ada: member of Sales; Dan: administrator of Sales"},
-	{"the provider alone names and ends what its groups make, and nobody else takes a name that is there", `
+	{"only the identity provider can rename or delete derived teams, and team names cannot be reused", `
 		the provider makes group Sales of Ada
 		an owner makes team Payments
 		nobody may rename team Sales: group "Sales" of the identity provider: rename that
@@ -103,7 +103,7 @@ var scenarios = []struct {
 		the provider makes group Europe of Bob and group Berlin`,
 		"Ada: member of Berlin; Bob: member of Europe"},
 
-	{"in manual mode a group leads to any number of teams, with a role in each", `
+	{"in manual mode a group maps to any number of teams, with a role in each", `
 		the provider makes group Sales of Ada and Bob
 		an owner makes team Payments
 		an owner makes team Support
@@ -112,7 +112,7 @@ var scenarios = []struct {
 		group Sales leads to team Support
 		the provider takes Bob out of group Sales`,
 		"Ada: administrator of Payments, member of Support"},
-	{"another mode withdraws what groups gave, and nothing that was given by hand", `
+	{"switching modes removes access from groups but keeps manual grants", `
 		the provider makes group Sales of Ada and Bob
 		the provider makes group Design of Ada
 		an owner puts Bob into team Sales as administrator
@@ -121,13 +121,13 @@ var scenarios = []struct {
 		groups lead to teams by hand
 		there is no team Design`,
 		"Bob: administrator of Sales; Dan: member of Payments"},
-	{"and back again all is as it was, an override too", `
+	{"switching back restores all access, including overrides", `
 		the provider makes group Sales of Ada and Bob
 		an owner makes Ada, who is in team Sales, its administrator
 		groups lead to teams by hand
 		the settings before are put back`,
 		"Ada: administrator of Sales; Bob: member of Sales"},
-	{"a team that groups lead to in manual mode stays while the other mode is in force", `
+	{"a team that is mapped in manual mode survives while auto mode is active", `
 		the provider makes group Sales of Ada
 		the provider makes group Design of Bob
 		an owner puts Dan into team Sales
@@ -137,14 +137,14 @@ var scenarios = []struct {
 		an owner takes Dan out of team Sales
 		groups lead to teams by hand`,
 		"Bob: member of Sales"},
-	{"groups give nothing before a first connection is activated", `
+	{"groups grant nothing until the first connection is activated", `
 		groups give nothing yet
 		the provider makes group Sales of Ada
 		group Sales makes people administrator
 		there is no team Sales`,
 		""},
 
-	{"groups may lead to roles, and the highest wins", `
+	{"groups can map to roles, and the highest role wins", `
 		the provider makes group Staff of Ada and Bob
 		the provider makes group Board of Ada
 		group Staff makes people administrator
@@ -152,11 +152,11 @@ var scenarios = []struct {
 		group Board makes people owner
 		only groups called none make teams`,
 		"Ada: owner, billing; Bob: administrator, billing"},
-	{"a default role is everybody's", `
+	{"the default role applies to every user", `
 		everybody is administrator
 		an owner makes Ada owner`,
 		"Ada: owner; Bob: administrator; Cleo: administrator; Dan: administrator"},
-	{"a role that was given by hand stays when the group's ends", `
+	{"a manually assigned role remains when the role from a group ends", `
 		the provider makes group Board of Ada
 		group Board makes people owner
 		an owner makes Ada administrator
@@ -164,12 +164,12 @@ var scenarios = []struct {
 		Bob is administrator by hand no more
 		the provider takes Ada out of group Board`,
 		"Ada: administrator"},
-	{"who leaves a group stays in the team by hand", `
+	{"a manually added member stays in the team after leaving the group", `
 		the provider makes group Sales of Ada and Bob
 		an owner puts Ada into team Sales
 		the provider takes Ada and Bob out of group Sales`,
 		"Ada: member of Sales"},
-	{"of several roles in a team the highest wins", `
+	{"the highest of several team roles wins", `
 		the provider makes group Sales of Ada and Bob
 		an owner puts Ada into team Sales as administrator
 		groups make administrators of their team
@@ -182,7 +182,7 @@ var scenarios = []struct {
 		an owner puts Bob into team Payments as administrator
 		an owner makes Bob, who is in team Payments, its member`,
 		"Ada: administrator of Sales; Bob: member of Payments"},
-	{"an override stays when somebody else leaves the team by hand", `
+	{"an override remains when another member is removed manually", `
 		the provider makes group Sales of Ada
 		an owner makes Ada, who is in team Sales, its administrator
 		an owner puts Dan into team Sales
@@ -202,7 +202,7 @@ var scenarios = []struct {
 		the provider deletes group Sales
 		the provider makes group Sales of Ada`,
 		"Ada: member of Sales"},
-	{"an override that sleeps does not wake by something new", `
+	{"a dormant override does not apply to a new membership", `
 		the provider makes group Sales of Ada
 		an owner makes team Payments
 		groups lead to teams by hand
@@ -211,7 +211,7 @@ var scenarios = []struct {
 		all groups make teams
 		an owner puts Ada into team Payments`,
 		"Ada: member of Payments, member of Sales"},
-	{"what was given by hand may have an end", `
+	{"manual grants can expire", `
 		an owner makes team Payments
 		an owner puts Dan into team Payments for an hour
 		an owner puts Ada into team Payments
@@ -220,7 +220,7 @@ var scenarios = []struct {
 		an owner makes Cleo administrator for an hour
 		an hour passes`,
 		"Ada: member of Payments"},
-	{"an override ends with a membership whose time is over", `
+	{"an override ends when the membership expires", `
 		an owner makes team Payments
 		an owner puts Dan into team Payments for an hour
 		an owner makes Dan, who is in team Payments, its administrator
@@ -228,7 +228,7 @@ var scenarios = []struct {
 		an owner puts Dan into team Payments`,
 		"Dan: member of Payments"},
 
-	{"who is deactivated may do nothing, and has everything again when active", `
+	{"a deactivated user has no access until reactivated", `
 		the provider makes group Sales of Ada and Bob
 		an owner makes Ada administrator
 		an owner makes Bob administrator
@@ -236,7 +236,7 @@ var scenarios = []struct {
 		the provider deactivates Bob
 		the provider activates Bob`,
 		"Ada: nothing; Bob: administrator, member of Sales"},
-	{"who is deleted and restored has everything again", `
+	{"a restored user regains all access", `
 		the provider makes group Sales of Ada and Bob
 		the provider makes group Design of Ada
 		an owner makes Ada, who is in team Sales, its administrator
@@ -248,12 +248,12 @@ var scenarios = []struct {
 		Ada is restored
 		the provider adds Ada to group Design`,
 		"Ada: billing, member of Design, administrator of Sales; Bob: member of Design, member of Sales"},
-	{"an open invitation gives way to the provider and keeps its teams", `
+	{"an invited user who is then provisioned keeps the invitation's teams", `
 		the provider makes group Sales of Ada
 		an owner invites Eve to team Sales
 		the provider brings Eve, who was invited`,
 		"Ada: member of Sales; Eve: member of Sales"},
-	{"who is taken from the provider keeps what groups gave, by hand", `
+	{"converting a provisioned user turns access from groups into manual grants", `
 		the provider makes group Sales of Ada and Bob
 		the provider makes group Board of Ada
 		group Board makes people owner
@@ -262,7 +262,7 @@ var scenarios = []struct {
 		the provider deletes group Board
 		the provider takes Ada out of group Sales`,
 		"Ada: owner, administrator of Board, administrator of Sales; Bob: administrator of Sales"},
-	{"who is given back to the provider has what groups give, and what was by hand before", `
+	{"a user converted back has access from groups and the earlier manual grants", `
 		the provider makes group Sales of Ada and Bob
 		an owner puts Ada into team Sales
 		an owner puts Dan into team Sales
@@ -273,7 +273,7 @@ var scenarios = []struct {
 		Bob is given to the provider
 		the provider takes Ada and Bob out of group Sales`,
 		"Ada: member of Sales; Dan: member of Sales"},
-	{"who is given back while deactivated, too", `
+	{"a user converted back while deactivated also follows the groups again", `
 		the provider makes group Sales of Ada
 		the provider deactivates Ada
 		Ada is taken from the provider
@@ -281,7 +281,7 @@ var scenarios = []struct {
 		the provider takes Ada out of group Sales
 		the provider activates Ada`,
 		""},
-	{"a role that the owner gives replaces what stood for groups", `
+	{"a role assigned by an owner replaces the grant carried over from a group", `
 		the provider makes group Sales of Ada
 		groups make administrators of their team
 		Ada is taken from the provider
@@ -318,6 +318,6 @@ func (s *story) runScenario(steps, want string) {
 		}
 	}
 	if got := s.describeAccess(); got != want {
-		s.Errorf("what follows is\n\t%s\nwant\n\t%s", got, want)
+		s.Errorf("access is\n\t%s\nwant\n\t%s", got, want)
 	}
 }

@@ -37,7 +37,7 @@ func (s *Service) PutSettings(ctx context.Context, call api.Call, in api.AccessC
 		}
 		current, next := c.o.Rules().Settings(), &c.change.Settings
 		if in.Version != 0 && in.Version != current.Version {
-			staleErr = directory.Errorf(directory.KindStale, "version", "somebody has changed the mappings in the meantime: review them again")
+			staleErr = directory.Errorf(directory.KindStale, "version", "the group mappings have changed since you loaded them; review them again")
 			return nil
 		}
 		preview, err := s.preview(call, c, api.Paging{})
@@ -49,7 +49,7 @@ func (s *Service) PutSettings(ctx context.Context, call api.Call, in api.AccessC
 		}
 		if preview.Digest != in.Preview {
 			return &api.StalePreviewError{Preview: preview, Err: directory.Errorf(directory.KindConflict, "preview",
-				"groups or mappings have changed since the preview: now %d people would gain access and %d would lose access", preview.Gain, preview.Lose)}
+				"groups or mappings have changed since the preview: now %d users would gain access and %d would lose access", preview.Gain, preview.Lose)}
 		}
 		if c.isNoop() {
 			out = toAPIAccessSettings(c.o, current)
@@ -73,7 +73,7 @@ func checkDefaultRoleConfirmed(current, next *directory.AccessSettings, confirm 
 	if role.Rank() <= max(current.ActiveRules().DefaultRole.Rank(), directory.RoleMember.Rank()) || confirm == string(role) {
 		return nil
 	}
-	return directory.Errorf(directory.KindInvalid, "confirm", "everybody would be an %s: if that is meant, confirm must be %q", role, role)
+	return directory.Errorf(directory.KindInvalid, "confirm", "this change would make every user an %s; to continue, set confirm to %q", role, role)
 }
 
 // mappingChange is a requested change of the group mappings, with the view and organization against which it was
@@ -152,7 +152,7 @@ func (n *nameResolver) resolveRoleMappings(field string, list []api.GroupRole) [
 		if m.Role == "" {
 			n.fail(field, "choose a role first")
 		} else if !n.view.HasRole(mappings[i].Role) {
-			n.fail(field, "there is no role %q", m.Role)
+			n.fail(field, "role %q not found", m.Role)
 		}
 	}
 	return removeDuplicates(mappings)
@@ -182,7 +182,7 @@ func removeDuplicates[T comparable](list []T) []T {
 // that it refers to. Otherwise, a user who edits only the name would not notice that the ID takes precedence.
 func (n *nameResolver) checkNameMatches(field, kind, id, givenName, name string) {
 	if name != "" && givenName != "" && directory.Fold(strings.TrimSpace(givenName)) != directory.Fold(strings.TrimSpace(name)) {
-		n.fail(field, "%s %s is called %q, and %q stands beside it: correct that name, or give it in place of the id", kind, directory.Truncate(id, 128), name, directory.Truncate(givenName, 128))
+		n.fail(field, "%s %s is named %q, not %q; correct the name, or use it instead of the ID", kind, directory.Truncate(id, 128), name, directory.Truncate(givenName, 128))
 	}
 }
 
@@ -209,7 +209,7 @@ func (n *nameResolver) lookupGroup(field, name string) directory.ResourceID {
 	if len(found) == 1 {
 		return found[0].Origin()
 	}
-	n.failLookup(field, name, len(found), "there is no group %q", "more than one group is called %q: say which by its id")
+	n.failLookup(field, name, len(found), "group %q not found", "more than one group is named %q; specify the group by ID")
 	return ""
 }
 
@@ -234,8 +234,8 @@ func (n *nameResolver) lookupTeam(field, name string) directory.TeamID {
 	if len(found) == 1 {
 		return found[0].ID
 	}
-	n.failLookup(field, name, len(found), "there is no team that was made by hand %q",
-		"more than one team that was made by hand is called %q: say which by its id")
+	n.failLookup(field, name, len(found), "manually created team %q not found",
+		"more than one manually created team is named %q; specify the team by ID")
 	return ""
 }
 

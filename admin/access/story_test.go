@@ -188,7 +188,7 @@ func (s *story) runSentence(sentence string) {
 			return
 		}
 	}
-	s.Fatalf("what does %q mean?", sentence)
+	s.Fatalf("no step matches the sentence %q", sentence)
 }
 
 // wantRejected checks that the ledger rejects the command with an error that contains reason.

@@ -106,7 +106,7 @@ func replaceDeletedGroups(o *state.Organization, current *directory.AccessSettin
 		successor, ok := o.Group(directory.ResourceID(group.Now))
 		if !ok {
 			if len(requested) > 0 {
-				missing = directory.Errorf(directory.KindInvalid, "groups", "there is not one group that is called %q now", group.name)
+				missing = directory.Errorf(directory.KindInvalid, "groups", "cannot replace group %q: exactly one existing group must have that name", group.name)
 			}
 			return origin
 		}
@@ -124,7 +124,7 @@ func replaceDeletedGroups(o *state.Organization, current *directory.AccessSettin
 		rules.Roles, rules.Teams = removeDuplicates(rules.Roles), removeDuplicates(rules.Teams)
 	}
 	if i := slices.Index(used, false); i >= 0 && missing == nil {
-		missing = directory.Errorf(directory.KindInvalid, "groups", "no rule is about a group %q that is gone", directory.Truncate(requested[i], 128))
+		missing = directory.Errorf(directory.KindInvalid, "groups", "no mapping refers to a deleted group %q", directory.Truncate(requested[i], 128))
 	}
 	return &next, missing
 }

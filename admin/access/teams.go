@@ -87,7 +87,7 @@ func (s *Service) findManagedTeam(ctx context.Context, call api.Call) (*state.Or
 	}
 	id := directory.TeamID(call.ID)
 	if !call.Authority.AtLeast(api.Administrator) && !s.isTeamAdministrator(o, call.User, id) {
-		return nil, Team{}, directory.Errorf(directory.KindForbidden, "", "only administrators of the organization or the team may do this")
+		return nil, Team{}, directory.Errorf(directory.KindForbidden, "", "only administrators of the organization or the team can do this")
 	}
 	team, ok := FindTeam(o, id)
 	if !ok {
@@ -239,7 +239,7 @@ func (s *Service) RemoveMember(ctx context.Context, call api.Call, _ api.None) (
 		for _, reason := range t.Why {
 			if reason.Group != nil {
 				return api.None{}, directory.Errorf(directory.KindConflict, "",
-					"the manual assignment was removed; the person is still in the team because of group %q of %s: remove them there",
+					"the manual assignment was removed, but the user is still in the team through group %q of %s; remove the user from that group",
 					reason.Group.DisplayName, o.Record().PrincipalName())
 			}
 		}

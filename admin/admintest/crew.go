@@ -61,7 +61,7 @@ func (c *FakeCluster) Keep(_ context.Context, id, _ string) error {
 	kept := slices.IndexFunc(c.members, func(m directory.Member) bool { return m.ID == id || m.Node == id })
 	switch {
 	case kept < 0:
-		return directory.Errorf(directory.KindNotFound, "", "there is no member %q", id)
+		return directory.Errorf(directory.KindNotFound, "", "cluster member %q not found", id)
 	case c.members[kept].Divergence == directory.DivergenceNone:
 		return directory.Errorf(directory.KindConflict, "", "there is nothing to decide")
 	}
@@ -90,7 +90,7 @@ func (c *FakeCluster) HandOver(_ context.Context, to string) error {
 		next = slices.IndexFunc(c.members, func(m directory.Member) bool { return m.ID == to || m.Node == to })
 	}
 	if next < 0 {
-		return directory.Errorf(directory.KindNotFound, "to", "there is no member %q", to)
+		return directory.Errorf(directory.KindNotFound, "to", "cluster member %q not found", to)
 	}
 	c.members[i].Leader = false
 	c.members[next].Leader = true
@@ -106,7 +106,7 @@ func (c *FakeCluster) Remove(_ context.Context, id, _ string) error {
 	}
 	i := slices.IndexFunc(c.members, func(m directory.Member) bool { return m.ID == id || m.Node == id })
 	if i < 0 {
-		return directory.Errorf(directory.KindNotFound, "", "there is no member %q", id)
+		return directory.Errorf(directory.KindNotFound, "", "cluster member %q not found", id)
 	}
 	if len(c.members) == 1 {
 		return directory.Errorf(directory.KindConflict, "", "%s has the only vote", id)

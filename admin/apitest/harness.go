@@ -204,7 +204,7 @@ func WantError(t *testing.T, err error, kind directory.Kind, field string) {
 	t.Helper()
 	e, ok := errors.AsType[*directory.Error](err)
 	if !ok || e.Kind != kind || e.Field != field {
-		t.Fatalf("error is %v, want %s about %q", err, kind, field)
+		t.Fatalf("got error %v, want kind %s for field %q", err, kind, field)
 	}
 }
 
@@ -227,7 +227,7 @@ func WantOneWinner(t *testing.T, kind directory.Kind, field string, do func(i in
 		WantError(t, err, kind, field)
 	}
 	if won != 1 {
-		t.Fatalf("%d of %d won", won, len(errs))
+		t.Fatalf("%d of %d calls succeeded, want 1", won, len(errs))
 	}
 }
 

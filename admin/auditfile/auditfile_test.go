@@ -130,7 +130,7 @@ func FuzzVerify(f *testing.F) {
 	earlier, _ := Verify(file)
 	f.Fuzz(func(t *testing.T, file []byte) {
 		if log, err := Verify(file); err == nil && log.VerifyContinuity(earlier, time.Now()) == nil && log.rows[0].Hash() != earlier.rows[0].Hash() {
-			t.Error("another log passes as the same")
+			t.Error("a different log was accepted as a continuation")
 		}
 	})
 }

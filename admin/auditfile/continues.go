@@ -13,25 +13,25 @@ import (
 // exported, and determines which rows may have expired.
 func (log *Log) VerifyContinuity(earlier *Log, at time.Time) error {
 	if log.Organization != earlier.Organization {
-		return errors.New("the earlier export is of another log")
+		return errors.New("the earlier export belongs to a different audit log")
 	}
 	expired := func(row *directory.AuditRow) bool {
 		return log.Organization == "" && !at.Before((row.At + directory.RegionAuditRetention).UTC())
 	}
 	rowError := func(row *directory.AuditRow, problem string) error {
-		return fmt.Errorf("row %s %s: the log was rewritten, or restored from a backup", rowID(row), problem)
+		return fmt.Errorf("row %s %s: the log was rewritten or restored from a backup", rowID(row), problem)
 	}
 	added, end := make(map[string]*directory.AuditRow), uint64(0)
 	for _, row := range log.rows {
 		if added[rowID(row)] != nil {
-			return rowError(row, "is there twice")
+			return rowError(row, "appears twice")
 		}
 		added[rowID(row)] = row
 	}
 	for _, old := range earlier.rows {
 		switch current := added[rowID(old)]; {
 		case current == nil && log.Rows < directory.MaxAuditRows && !expired(old):
-			return rowError(old, "is gone")
+			return rowError(old, "is missing")
 		case current != nil && !current.EqualExceptErased(old):
 			return rowError(old, "has changed")
 		}
@@ -40,12 +40,12 @@ func (log *Log) VerifyContinuity(earlier *Log, at time.Time) error {
 	}
 	for _, row := range log.rows {
 		if added[rowID(row)] != nil && (row.Seq <= end || row.Number == 0 && earlier.Unchained < earlier.Rows) {
-			return rowError(row, "was put in")
+			return rowError(row, "was inserted")
 		}
 	}
 	for chain, rows := range earlier.chains {
 		if len(rows) > 0 && !expired(rows[len(rows)-1]) && !connectsTo(log.chains[chain], rows[len(rows)-1]) {
-			return errors.New("it does not reach back to the earlier export: too much was pruned since, or the log was rewritten")
+			return errors.New("the log does not connect to the earlier export: too many rows have been pruned since then, or the log was rewritten")
 		}
 	}
 	return nil

@@ -53,7 +53,7 @@ func (g *BootstrapGuard) Check(ctx context.Context) error {
 		g.lastResult = nil
 	case g.lastResult == nil && !g.warned && ctx.Err() == nil:
 		g.warned = true
-		g.Logger.Warn("cannot check the backup location for an earlier region; a new region takes and deletes no backups until it can", "error", err)
+		g.Logger.Warn("cannot check the backup location for backups of an earlier region; a new region will not take or delete backups until the check succeeds", "error", err)
 	}
 	return g.lastResult
 }

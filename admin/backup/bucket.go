@@ -130,7 +130,7 @@ func (u *upload) Close() error {
 	return <-u.done
 }
 
-var errAborted = errors.New("the upload was given up")
+var errAborted = errors.New("the upload was aborted")
 
 // Abort implements File.
 func (u *upload) Abort() { _ = u.CloseWithError(errAborted) }

@@ -32,17 +32,17 @@ func TestCopy_isNotTreatedAsBackupAndExpires(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := (&BootstrapGuard{Store: w.Store}).Check(t.Context()); err != nil {
-		t.Errorf("the guard takes it for a backup: %v", err)
+		t.Errorf("the bootstrap guard treated the copy as a backup: %v", err)
 	}
 	if w.run(t); w.taken != 1 {
-		t.Error("the schedule takes it for a backup")
+		t.Error("the scheduler treated the copy as a backup")
 	}
 	w.runHours(t, 2)
 	if copies, err := w.Copies(t.Context()); err != nil || !slices.Equal(copies, []Backup{saved}) || !slices.Contains(w.files(t), partial) {
-		t.Errorf("within the retention there are %q, %v", w.files(t), err)
+		t.Errorf("files within the retention period: %q, %v", w.files(t), err)
 	}
 	if w.runHours(t, 1); slices.Contains(w.files(t), saved.Name) || slices.Contains(w.files(t), partial) {
-		t.Errorf("after the retention there are %q", w.files(t))
+		t.Errorf("files after the retention period: %q", w.files(t))
 	}
 }
 
@@ -55,10 +55,10 @@ func TestCopy_isNotDeletedByAnotherLedger(t *testing.T) {
 		t.Fatal(err)
 	}
 	if successor.runHours(t, 5); !slices.Contains(successor.files(t), saved.Name) {
-		t.Error("another ledger has deleted it")
+		t.Error("another ledger deleted the copy")
 	}
 	_, err = lost.addCopy(t)
 	if _, ok := errors.AsType[*EarlierRegionError](err); !ok {
-		t.Errorf("a copy beside the backups of another ledger: %v", err)
+		t.Errorf("saving a copy next to another ledger's backups: %v", err)
 	}
 }

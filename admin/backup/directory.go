@@ -35,14 +35,14 @@ func (d Directory) checkMounted() error {
 		return err
 	}
 	if !info.IsDir() {
-		return fmt.Errorf("%s is no directory", d.Path)
+		return fmt.Errorf("%s is not a directory", d.Path)
 	}
 	root, err := os.Stat("/")
 	if err != nil {
 		return err
 	}
 	if !d.AllowLocalDisk && fileDevice(info) == fileDevice(root) {
-		return fmt.Errorf("%s is on the node's own disk, whose loss would take the backups along: mount a file system there that all nodes share", d.Path)
+		return fmt.Errorf("%s is on the node's own disk, so the backups would be lost with the node; mount a file system there that all nodes share", d.Path)
 	}
 	return nil
 }

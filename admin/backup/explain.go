@@ -24,7 +24,7 @@ var s3ErrorHints = map[string]string{
 	"InvalidAccessKeyId":           invalidCredentials,
 	"SignatureDoesNotMatch":        invalidCredentials,
 	"AuthorizationHeaderMalformed": "the bucket is in another region: check backup.s3.location",
-	"RequestTimeTooSkewed":         "this machine's clock differs from the service's",
+	"RequestTimeTooSkewed":         "this machine's clock differs too much from the storage service's clock",
 }
 
 // translateS3Error converts a minio-go error into one that explains the cause. A missing object matches fs.ErrNotExist,
@@ -43,7 +43,7 @@ func translateS3Error(err error) error {
 	case code != "":
 		return fmt.Errorf("%s: %w", code, err)
 	case errors.Is(err, egress.ErrRefusedAddress):
-		return fmt.Errorf("%s; a private network must be in backup.s3.allow_private", describeRequestError(err))
+		return fmt.Errorf("%s; to use a private network, add it to backup.s3.allow_private", describeRequestError(err))
 	}
 	if _, ok := errors.AsType[*url.Error](err); ok {
 		return errors.New(describeRequestError(err))

@@ -132,7 +132,7 @@ func (k *Scheduler) adopt(ctx context.Context, b Backup, lineage Lineage) {
 		err = k.verify(ctx, b)
 	}
 	if err != nil {
-		k.Logger.Warn("the newest backup is no good", "file", b.Name, "error", err)
+		k.Logger.Warn("the newest backup failed verification", "file", b.Name, "error", err)
 		return
 	}
 	k.lastVerified.Store(b.At.Unix())

@@ -113,7 +113,7 @@ func TestScheduler_keepsScheduleAcrossLeaderChanges(t *testing.T) {
 	first.now = second.now.Add(time.Minute)
 	first.run(t)
 	if first.taken != 1 {
-		t.Error("who leads again takes a backup, though another node just did")
+		t.Error("the new leader took a backup although another node had just taken one")
 	}
 	for _, name := range []string{".1.partial", ".2.partial"} {
 		started := second.now.Add(-3 * time.Hour)
@@ -127,11 +127,11 @@ func TestScheduler_keepsScheduleAcrossLeaderChanges(t *testing.T) {
 	second.now = second.now.Add(time.Hour)
 	second.run(t)
 	if left, err := filepath.Glob(filepath.Join(location.Path, "*.partial")); err != nil || len(left) != 1 || !strings.HasSuffix(left[0], ".2.partial") {
-		t.Errorf("of the backups that were never finished %q are left, %v", left, err)
+		t.Errorf("remaining partial backups: %q, %v", left, err)
 	}
 	info, err := os.Stat(filepath.Join(location.Path, second.files(t)[0]))
 	if err != nil || info.Mode().Perm() != 0o600 {
-		t.Errorf("others may read a backup: %v, %v", info.Mode(), err)
+		t.Errorf("the backup is readable by other users: %v, %v", info.Mode(), err)
 	}
 }
 
@@ -143,7 +143,7 @@ func TestScheduler_replacesLostBackup(t *testing.T) {
 	}
 	w.now = w.now.Add(time.Minute)
 	if w.run(t); len(w.files(t)) != 1 {
-		t.Errorf("a minute after the backup was lost there are %q", w.files(t))
+		t.Errorf("files one minute after the backup was lost: %q", w.files(t))
 	}
 }
 
@@ -156,18 +156,18 @@ func TestScheduler_ignoresInvalidBackups(t *testing.T) {
 	w.now = w.now.Add(3 * time.Hour)
 	w.takeErr = errors.New("the connection broke")
 	if err := w.Run(t.Context()); !errors.Is(err, w.takeErr) {
-		t.Errorf("half a backup: %v", err)
+		t.Errorf("interrupted backup: %v", err)
 	}
 	w.takeErr = nil
 	w.Open = func(io.Reader) (io.Reader, error) { return nil, errors.New("a bad disk") }
 	if err := w.Run(t.Context()); err == nil || !strings.Contains(err.Error(), "a bad disk") {
-		t.Errorf("a backup that is read otherwise: %v", err)
+		t.Errorf("backup that fails verification: %v", err)
 	}
 	if files := w.files(t); !slices.Equal(files, good) {
-		t.Errorf("there are %q, want %q", files, good)
+		t.Errorf("got files %q, want %q", files, good)
 	}
 	if got := w.lastVerified.Load(); got != start.Unix() {
-		t.Errorf("the newest proven one is of %s", time.Unix(got, 0))
+		t.Errorf("the newest verified backup is from %s", time.Unix(got, 0))
 	}
 
 	// A new leader verifies the newest backup instead of trusting it.
@@ -177,7 +177,7 @@ func TestScheduler_ignoresInvalidBackups(t *testing.T) {
 	next := newFixture(location)
 	next.run(t)
 	if next.taken != 1 {
-		t.Error("a damaged backup counts as one")
+		t.Error("a damaged backup was counted as valid")
 	}
 }
 
@@ -216,9 +216,9 @@ func TestScheduler_doesNotWaitForHangingLocation(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
 	defer cancel()
 	if err := w.Run(ctx); !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("a place that hangs: %v", err)
+		t.Errorf("hanging location: %v", err)
 	}
-	if err := w.Run(t.Context()); err == nil || !strings.Contains(err.Error(), "still does not respond") {
+	if err := w.Run(t.Context()); err == nil || !strings.Contains(err.Error(), "is still not responding") {
 		t.Errorf("the next run: %v", err)
 	}
 }

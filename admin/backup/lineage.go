@@ -36,7 +36,7 @@ func ReadLineage(ctx context.Context, viewer state.Viewer) (Lineage, error) {
 		return Lineage{}, err
 	}
 	if view.Level() == command.FirstLevel {
-		return Lineage{}, directory.Unavailable(time.Second, nil, "backups wait until the ledger has left level 1, for which all nodes must be running")
+		return Lineage{}, directory.Unavailable(time.Second, nil, "backups cannot start until the ledger is above level 1, which requires all nodes to be running")
 	}
 	l := Lineage{Seq: view.Seq()}
 	since := view.At()
@@ -63,9 +63,7 @@ type EarlierRegionError struct {
 }
 
 func (e *EarlierRegionError) Error() string {
-	return fmt.Sprintf("%s has backups of an earlier region with this cluster id, the newest is %s. "+
-		"If no node has that region's data left, stop a node and run: domicile restore --config FILE --from latest (see docs/backup.md). "+
-		"To go on without its data, and keep its backups: domicile backup start-over --config FILE", e.Location, e.Newest.Name)
+	return fmt.Sprintf("%s contains backups of an earlier region with this cluster ID; the newest is %s. If no node still has that region's data, stop a node and run: domicile restore --config FILE --from latest (see docs/backup.md). To continue without that data and keep the backups, run: domicile backup start-over --config FILE", e.Location, e.Newest.Name)
 }
 
 // readHeader reads the header of the named backup.

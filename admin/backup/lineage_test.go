@@ -86,7 +86,7 @@ func (w *fixture) wantBlocked(t *testing.T, want BlockReason) {
 func wantEarlierRegionError(t *testing.T, err error, newest string) {
 	t.Helper()
 	if earlier, ok := errors.AsType[*EarlierRegionError](err); !ok || earlier.Newest.Name != newest {
-		t.Errorf("got %v, want an objection that names %s", err, newest)
+		t.Errorf("got %v, want an EarlierRegionError that names %s", err, newest)
 	}
 }
 
@@ -109,7 +109,7 @@ func TestScheduler_emptySuccessorWritesNothing(t *testing.T) {
 		wantEarlierRegionError(t, err, backups[2])
 		w.wantBlocked(t, ReasonEarlierBackups)
 		if files := w.files(t); w.taken > 0 || w.lastVerified.Load() != 0 || !slices.Equal(files, backups) {
-			t.Errorf("took %d backups, proved %d, and left %q", w.taken, w.lastVerified.Load(), files)
+			t.Errorf("took %d backups, last verified at %d, and left %q", w.taken, w.lastVerified.Load(), files)
 		}
 	}
 	empty.IsLeader = func() bool { return false }
@@ -299,7 +299,7 @@ func TestStore_repeatedBackupsAreNotDatedInTheFuture(t *testing.T) {
 		w := newFixture(Directory{Path: t.TempDir(), AllowLocalDisk: true})
 		for range 5 {
 			if b, err := w.Add(t.Context(), time.Now(), w.Take); err != nil || b.At.After(time.Now()) {
-				t.Fatalf("made %v at %s: %v", b, time.Now(), err)
+				t.Fatalf("created %v at %s: %v", b, time.Now(), err)
 			}
 		}
 	})

@@ -4,10 +4,9 @@ import "github.com/prometheus/client_golang/prometheus"
 
 var (
 	verifiedDesc = prometheus.NewDesc("domicile_backup_proven_timestamp_seconds",
-		"When the newest backup by schedule was taken that this node, leading, has read back whole; 0: none.", nil, nil)
+		"Time at which the newest scheduled backup that this node has verified as leader was taken, or 0 if there is none.", nil, nil)
 	blockedDesc = prometheus.NewDesc("domicile_backup_blocked",
-		"1 on a leader that neither takes nor deletes backups, because it cannot check the location (unchecked) "+
-			"or found backups of an earlier region there (earlier_backups).", []string{"reason"}, nil)
+		"1 if this node is the leader and has stopped taking and deleting backups, because it cannot check the location (unchecked) or found backups of an earlier region there (earlier_backups).", []string{"reason"}, nil)
 )
 
 // Describe implements prometheus.Collector.

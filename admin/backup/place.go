@@ -54,7 +54,7 @@ func claimLocation(ctx context.Context, location Location, identity seal.Identit
 		return err
 	}
 	if err := writeFile(ctx, location, ownerFileName, append(text, '\n')); err != nil {
-		return fmt.Errorf("mark %s: %w", location, err)
+		return fmt.Errorf("write the owner file in %s: %w", location, err)
 	}
 	return compareOwner(ctx, location, identity) // Another region may have claimed the location at the same time.
 }
@@ -70,10 +70,10 @@ func checkOwner(ctx context.Context, location Location, identity seal.Identity) 
 func compareOwner(ctx context.Context, location Location, identity seal.Identity) error {
 	found, err := readOwner(ctx, location)
 	if err != nil {
-		return fmt.Errorf("read whose backups are in %s: %w", location, err)
+		return fmt.Errorf("read the owner file in %s: %w", location, err)
 	}
 	if want := (locationOwner{identity.Region, identity.Cluster}); found != want {
-		return fmt.Errorf("%s has the backups of region %q cluster %s: give region %q cluster %s a place of its own",
+		return fmt.Errorf("%s contains the backups of region %q cluster %s; use a separate backup location for region %q cluster %s",
 			location, found.Region, found.Cluster, want.Region, want.Cluster)
 	}
 	return nil

@@ -53,7 +53,7 @@ func (s *Store) readProbe(ctx context.Context, name string) error {
 	defer file.Close()
 	content, err := io.ReadAll(io.LimitReader(file, int64(len(name))+1))
 	if err == nil && string(content) != name {
-		return errors.New("it differs from what was written")
+		return errors.New("the content differs from what was written")
 	}
 	return err
 }
@@ -78,8 +78,6 @@ func (s *Store) IsVersioned() bool {
 
 // Warnings to show when IsOnDataVolume or IsVersioned returns true.
 const (
-	DataVolumeWarning = "backup.to is on the same volume as data_dir, so the backups would be lost with this node's data: " +
-		"use a bucket, or a file system that all nodes mount"
-	VersionsWarning = "the bucket is versioned: deleted backups stay as old versions, and erased people in them, " +
-		"unless a lifecycle rule of the bucket expires noncurrent versions"
+	DataVolumeWarning = "backup.to is on the same volume as data_dir, so the backups would be lost with this node's data; use a bucket or a file system that all nodes mount"
+	VersionsWarning   = "the bucket is versioned, so deleted backups and the data of erased people in them remain as old versions; add a lifecycle rule that expires noncurrent versions"
 )

@@ -23,22 +23,22 @@ func TestRetention_keepsHourlyDailyAndWeeklyBackups(t *testing.T) {
 		files = slices.DeleteFunc(files, func(f Backup) bool { return slices.Contains(expired, f) })
 	}
 	if oldest := now.Sub(files[len(files)-1].At); oldest > 12*week || oldest < 11*week {
-		t.Errorf("the oldest is %s old", oldest)
+		t.Errorf("the oldest backup is %s old", oldest)
 	}
 	for age := time.Duration(0); age <= 48*time.Hour; age += time.Hour {
 		if !slices.Contains(files, backupAt(now.Add(-age))) {
-			t.Errorf("there is none of %s ago", age)
+			t.Errorf("no backup from %s ago", age)
 		}
 	}
 	for days := range 30 {
 		if !slices.ContainsFunc(files, func(f Backup) bool {
 			return f.At.Truncate(day).Equal(now.Add(-time.Duration(days) * day).Truncate(day))
 		}) {
-			t.Errorf("there is none of %d days ago", days)
+			t.Errorf("no backup from %d days ago", days)
 		}
 	}
 	if limit := 49 + 30 + 12; len(files) > limit {
-		t.Errorf("%d files are kept, %d at most were expected", len(files), limit)
+		t.Errorf("%d files are kept, want at most %d", len(files), limit)
 	}
 }
 
@@ -54,7 +54,7 @@ func TestRetention_alwaysKeepsNewestBackup(t *testing.T) {
 		slices.Sort(names)
 		files := parseBackupNames(slices.Compact(names), "eu")
 		if expired := keep.selectExpired(files, start.Add(10000*time.Hour)); slices.Contains(expired, files[0]) || len(expired) != len(files)-1 {
-			t.Fatalf("%+v: of %d files %d go, the newest among them: %t", keep, len(files), len(expired), slices.Contains(expired, files[0]))
+			t.Fatalf("%+v: of %d files, %d expired; newest expired: %t", keep, len(files), len(expired), slices.Contains(expired, files[0]))
 		}
 	}
 }

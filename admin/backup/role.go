@@ -54,11 +54,11 @@ var roleSources = map[string]struct {
 func (r Role) URL() (*url.URL, error) {
 	source, ok := roleSources[r.Source]
 	if !ok {
-		return nil, fmt.Errorf("there is no source %q", r.Source)
+		return nil, fmt.Errorf("unknown credential source %q", r.Source)
 	}
 	for _, name := range source.unset {
 		if os.Getenv(name) != "" {
-			return nil, fmt.Errorf("%s is set, which belongs to another source", name)
+			return nil, fmt.Errorf("%s is set, but belongs to a different credential source", name)
 		}
 	}
 	r.Endpoint = strings.TrimRight(r.Endpoint, "/")
@@ -68,7 +68,7 @@ func (r Role) URL() (*url.URL, error) {
 	}
 	u, err := url.Parse(address)
 	if err != nil || u.Host == "" || u.User != nil || u.Scheme != "http" && u.Scheme != "https" {
-		return nil, errors.New("the environment does not name a valid endpoint")
+		return nil, errors.New("the environment does not specify a valid credentials endpoint")
 	}
 	return u, nil
 }
@@ -82,7 +82,7 @@ func (r Role) webIdentityURL() (string, error) {
 	case r.Endpoint != "":
 		return r.Endpoint, nil
 	case region == "" || strings.Trim(region, "abcdefghijklmnopqrstuvwxyz0123456789-") != "":
-		return "", fmt.Errorf("backup.s3.location or %s must name the region, or backup.s3.role_endpoint the token service", envRegion)
+		return "", fmt.Errorf("set backup.s3.location or %s to the bucket's region, or backup.s3.role_endpoint to the token service's URL", envRegion)
 	case strings.HasPrefix(region, "cn-"):
 		return "https://sts." + region + ".amazonaws.com.cn", nil
 	default:
@@ -95,9 +95,9 @@ func (r Role) containerURL() (string, error) {
 	case strings.HasPrefix(path, "/"):
 		return cmp.Or(r.Endpoint, credentials.DefaultECSRoleEndpoint) + path, nil
 	case path != "" || full == "":
-		return "", fmt.Errorf("%s must be a path, or %s a URL", envRelativeURI, envFullURI)
+		return "", fmt.Errorf("%s must be a path, or %s must be a URL", envRelativeURI, envFullURI)
 	case r.Endpoint != "":
-		return "", fmt.Errorf("%s and backup.s3.role_endpoint both name the endpoint", envFullURI)
+		return "", fmt.Errorf("%s and backup.s3.role_endpoint both specify the endpoint; set only one of them", envFullURI)
 	default:
 		return full, nil
 	}
@@ -127,7 +127,7 @@ func (p *roleProvider) RetrieveWithCredContext(cc *credentials.CredContext) (cre
 		value, err = p.IAM.RetrieveWithCredContext(cc)
 	}
 	if err == nil && (value.AccessKeyID == "" || value.SecretAccessKey == "") {
-		err = errors.New("the response has no keys")
+		err = errors.New("the response contains no access keys")
 	}
 	if err != nil {
 		// The cause is not wrapped, because a missing token file must not look like a missing backup.

@@ -13,14 +13,14 @@ func TestSelect_warnsAboutBackupOfEmptyRegion(t *testing.T) {
 		startOver  bool
 		want       string
 	}{
-		"the same region":                        {lost: Lineage{Founded: start}, next: Lineage{Founded: start}, seq: 2000},
-		"restored to an older backup":            {lost: Lineage{Founded: start}, next: Lineage{Founded: start}},
-		"an earlier release":                     {seq: 2000},
-		"emptied under an earlier release":       {want: "serious"},
-		"emptied, and grown larger":              {seq: 1002, want: "warning"},
-		"emptied, and restored from its own":     {lost: Lineage{Founded: start}, next: Lineage{Founded: start.Add(day), Restored: true}, want: "serious"},
-		"started over on purpose":                {lost: Lineage{Founded: start}, next: Lineage{Founded: start.Add(day)}, startOver: true, want: "warning"},
-		"started over, after an earlier release": {next: Lineage{Founded: start.Add(day)}, seq: 2000, startOver: true, want: "warning"},
+		"the same region":                            {lost: Lineage{Founded: start}, next: Lineage{Founded: start}, seq: 2000},
+		"restored to an older backup":                {lost: Lineage{Founded: start}, next: Lineage{Founded: start}},
+		"an earlier release":                         {seq: 2000},
+		"emptied under an earlier release":           {want: "serious"},
+		"emptied, then grown larger":                 {seq: 1002, want: "warning"},
+		"emptied, then restored from its own backup": {lost: Lineage{Founded: start}, next: Lineage{Founded: start.Add(day), Restored: true}, want: "serious"},
+		"started over on purpose":                    {lost: Lineage{Founded: start}, next: Lineage{Founded: start.Add(day)}, startOver: true, want: "warning"},
+		"started over, after an earlier release":     {next: Lineage{Founded: start.Add(day)}, seq: 2000, startOver: true, want: "warning"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			lost := newFixture(Directory{Path: t.TempDir(), AllowLocalDisk: true})
@@ -43,7 +43,7 @@ func TestSelect_warnsAboutBackupOfEmptyRegion(t *testing.T) {
 				if gap != nil {
 					got = map[bool]string{true: "serious", false: "warning"}[gap.Serious]
 					if text := gap.String(); !strings.Contains(text, newest) || !strings.Contains(text, last) {
-						t.Errorf("%s: the doubt does not name both backups: %s", wanted, text)
+						t.Errorf("%s: the warning does not name both backups: %s", wanted, text)
 					}
 				}
 				if err != nil || found.Name != newest || got != test.want {

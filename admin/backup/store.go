@@ -83,7 +83,7 @@ func (s *Store) KeyIDs(ctx context.Context, name string) ([]string, error) {
 type TakeFunc func(ctx context.Context, w io.WriteCloser) error
 
 // ErrBusy is returned by Add if another call to Add is in progress.
-var ErrBusy = errors.New("this node is making another backup")
+var ErrBusy = errors.New("another backup is already in progress on this node")
 
 // Add creates a backup and verifies it, and deletes it if it is invalid. If the location belongs to an earlier ledger,
 // the error is an *EarlierRegionError.
@@ -175,7 +175,7 @@ func (f verifyingFile) Close() error {
 // verify reads a backup to the end to check that it is complete.
 func (s *Store) verify(ctx context.Context, b Backup) error {
 	if err := s.Read(ctx, b.Name, func(io.Reader) error { return nil }); err != nil {
-		return fmt.Errorf("read it again: %w", err)
+		return fmt.Errorf("verify the backup: %w", err)
 	}
 	return nil
 }

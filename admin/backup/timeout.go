@@ -19,7 +19,7 @@ const (
 )
 
 // errStuck is returned for a call that was not started because earlier calls are still hanging.
-var errStuck = errors.New("still does not respond")
+var errStuck = errors.New("is still not responding")
 
 // withTimeout runs f with a timeout. File operations ignore contexts, so f runs in a goroutine and may outlive the
 // call. The caller may read variables that f sets only if withTimeout returns nil.
@@ -46,5 +46,5 @@ func (s *Store) withTimeout(ctx context.Context, timeout time.Duration, f func(c
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return ctx.Err()
 	}
-	return fmt.Errorf("%s does not respond: %w", s.Location, ctx.Err())
+	return fmt.Errorf("%s is not responding: %w", s.Location, ctx.Err())
 }

@@ -87,7 +87,7 @@ func decodeLogo(logo string) (string, error) {
 	}
 	file, err := base64.RawStdEncoding.DecodeString(strings.TrimRight(logo, "=\r\n "))
 	if err != nil {
-		return "", directory.Errorf(directory.KindInvalid, "logo", "send the file of the logo in base64, not its address or its text")
+		return "", directory.Errorf(directory.KindInvalid, "logo", "the logo must be a base64-encoded file, not a URL or plain text")
 	}
 	return string(file), nil
 }

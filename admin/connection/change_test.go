@@ -17,7 +17,7 @@ func TestDiffRequest_everyFieldHasLabel(t *testing.T) {
 	}
 	for _, f := range all {
 		if label := ui.New().LanguageFor("en", "").Label(f.name); label == f.name {
-			t.Errorf("%s has no words", f.name)
+			t.Errorf("%s has no label", f.name)
 		}
 	}
 }

@@ -204,7 +204,7 @@ func checkPlanAllowsSignIn(view *state.View, o *state.Organization, field string
 
 func checkConnectionLimit(o *state.Organization) error {
 	if collections.Count(o.Connections()) >= maxConnections {
-		return directory.Errorf(directory.KindTooLarge, "", "an organization has at most %d connections", maxConnections)
+		return directory.Errorf(directory.KindTooLarge, "", "an organization can have at most %d connections", maxConnections)
 	}
 	return nil
 }
@@ -319,7 +319,7 @@ func (s *Service) rotateSecret(ctx context.Context, call api.Call, in api.NewSec
 // can only replace the newer one.
 func (s *Service) addSecret(next *directory.Connection, secret seal.Secret, replaceNewest bool) error {
 	if !next.AuthMethod.NeedsSecret() {
-		return directory.Errorf(directory.KindConflict, "", "the connection uses %s, which has no client secret", next.AuthMethod)
+		return directory.Errorf(directory.KindConflict, "", "the connection uses %s, which does not use a client secret", next.AuthMethod)
 	}
 	sealContext := s.secretContext(next.Organization, next.ID)
 	sealed, err := s.deps.Keyring.Seal(sealContext, secret)
@@ -336,8 +336,7 @@ func (s *Service) addSecret(next *directory.Connection, secret seal.Secret, repl
 	case rotating && replaceNewest:
 		next.ClientSecret = sealed
 	case rotating:
-		return directory.Errorf(directory.KindConflict, "", "a rotation is under way, and a third secret would take the oldest one away: "+
-			"drop the previous secret when sign-in works, or say replace_newest if the newest one is wrong")
+		return directory.Errorf(directory.KindConflict, "", "a secret rotation is already in progress; drop the previous secret once sign-in works, or set replace_newest to replace the newest secret")
 	default:
 		next.PreviousSecret, next.ClientSecret = next.ClientSecret, sealed
 	}
@@ -352,7 +351,7 @@ func (s *Service) dropPreviousSecret(ctx context.Context, call api.Call, _ api.N
 			return directory.Errorf(directory.KindNotFound, "", "the connection has no previous client secret")
 		}
 		if s.acceptsOnlyPreviousSecret(ctx, next) {
-			return directory.Errorf(directory.KindConflict, "", "the identity provider refuses the newest client secret, and takes only the one before: replace the newest first")
+			return directory.Errorf(directory.KindConflict, "", "the identity provider rejects the newest client secret and accepts only the previous one; replace the newest secret first")
 		}
 		next.PreviousSecret = nil
 		return nil
@@ -438,7 +437,7 @@ func checkConflicts(o *state.Organization, next *directory.Connection) error {
 func checkNameUnused(o *state.Organization, next *directory.Connection) error {
 	for id, name := range directory.ConnectionNames(sortedConnections(o)) {
 		if id != next.ID && next.Name != "" && directory.Fold(name) == directory.Fold(next.Name) {
-			return directory.Errorf(directory.KindConflict, "name", "another connection of the organization is called %q", name)
+			return directory.Errorf(directory.KindConflict, "name", "another connection in the organization is already named %q", name)
 		}
 	}
 	return nil
@@ -467,7 +466,7 @@ func (s *Service) deleteConnection(ctx context.Context, call api.Call, _ api.Non
 func findConnection(o *state.Organization, call api.Call) (*directory.Connection, error) {
 	connection, ok := o.Connection(directory.ConnectionID(call.ID))
 	if !ok {
-		return nil, directory.Errorf(directory.KindNotFound, "", "there is no connection %q", call.ID)
+		return nil, directory.Errorf(directory.KindNotFound, "", "connection %q not found", call.ID)
 	}
 	return connection, nil
 }
@@ -485,10 +484,10 @@ func (r *registration) normalizeAndValidate(now time.Time) error {
 		errs = append(errs, directory.CheckAuthority(r.Issuer))
 	}
 	if len(r.Issuer) > maxIssuer {
-		errs = append(errs, directory.Errorf(directory.KindInvalid, "issuer", "%s must have at most %d characters", "issuer", maxIssuer))
+		errs = append(errs, directory.Errorf(directory.KindInvalid, "issuer", "%s must be at most %d characters", "issuer", maxIssuer))
 	}
 	if !r.AuthMethod.NeedsSecret() && !r.ClientSecret.IsZero() {
-		errs = append(errs, directory.Errorf(directory.KindInvalid, "client_secret", "%s has no client secret", r.AuthMethod))
+		errs = append(errs, directory.Errorf(directory.KindInvalid, "client_secret", "%s does not use a client secret", r.AuthMethod))
 	}
 	return directory.JoinErrors(append(errs, validateScopes(r.Scopes), directory.ValidateText("client_id", r.ClientID),
 		validateSecret(r.ClientSecret, r.SecretExpires, "client_secret_expires_at", now))...)
@@ -499,7 +498,7 @@ func (r *registration) normalizeAndValidate(now time.Time) error {
 func validateScopes(scopes []string) error {
 	for _, scope := range scopes {
 		if strings.ContainsFunc(scope, func(r rune) bool { return r < 0x21 || r > 0x7e }) {
-			return directory.Errorf(directory.KindInvalid, "scopes", "%q is not a scope", scope)
+			return directory.Errorf(directory.KindInvalid, "scopes", "%q is not a valid scope", scope)
 		}
 	}
 	return nil
@@ -514,7 +513,7 @@ func trimSecret(secret seal.Secret) seal.Secret {
 // validateSecret validates a client secret and its expiry. Both are optional.
 func validateSecret(secret seal.Secret, expires *time.Time, expiresField string, now time.Time) error {
 	if len(secret.Reveal()) > maxSecret {
-		return directory.Errorf(directory.KindInvalid, "client_secret", "%s must have at most %d characters", "client_secret", maxSecret)
+		return directory.Errorf(directory.KindInvalid, "client_secret", "%s must be at most %d characters", "client_secret", maxSecret)
 	}
 	if err := directory.ValidateText("client_secret", secret.Reveal()); err != nil {
 		return err

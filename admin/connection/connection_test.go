@@ -46,7 +46,7 @@ func TestPutConnection_createsReplacesAndDeletes(t *testing.T) {
 	org := h.CreateOrganization(t, "acme")
 	created := apitest.Run(t, h, api.Do.CreateConnection, apitest.AsOperator(org), apitest.NewConnection(issuer))
 	if created.Discovery.TokenEndpoint != issuer.URL+"/token" || created.AuthMethod != "client_secret_basic" || created.Created.Unix() == 0 || !created.Enabled {
-		t.Fatalf("made %+v with %+v", created, created.Discovery)
+		t.Fatalf("created %+v with %+v", created, created.Discovery)
 	}
 	h.wantSecrets(t, org, created.ID, "hush", "")
 
@@ -55,7 +55,7 @@ func TestPutConnection_createsReplacesAndDeletes(t *testing.T) {
 	apitest.Run(t, h, api.Do.ReplaceConnection, apitest.AsOperator(org, created.ID), update)
 	got := apitest.Run(t, h, api.Do.GetConnection, apitest.AsOperator(org, created.ID))
 	if got.Enabled || got.AuthMethod != "client_secret_post" || got.Created != created.Created {
-		t.Fatalf("kept %+v", got)
+		t.Fatalf("after the update: %+v", got)
 	}
 	h.wantSecrets(t, org, created.ID, "hush", "")
 
@@ -143,7 +143,7 @@ func TestPutConnection_rejectsInvalidInput(t *testing.T) {
 	apitest.WantRejected(t, h, api.Do.ReplaceConnection, apitest.AsOperator(org, "nothing"), directory.KindNotFound, "", apitest.NewConnection(issuer))
 	apitest.WantRejected(t, h, api.Do.ReplaceConnection, apitest.AsOperator(other, created.ID), directory.KindNotFound, "", apitest.NewConnection(issuer))
 	if issuer.RequestCount() != requests {
-		t.Fatal("the network was asked for a request that could be refused without it")
+		t.Fatal("the issuer was contacted for a request that could have been rejected locally")
 	}
 	apitest.WantRejected(t, h, api.Do.CreateConnection, apitest.AsOperator(other), directory.KindConflict, "client_id", apitest.NewConnection(issuer))
 	bare := apitest.NewConnection(issuer)
@@ -161,21 +161,21 @@ func TestPutConnection_validatesDiscoveryDocument(t *testing.T) {
 		suffix string // appended to the issuer's URL in the request
 		ok     bool
 	}{
-		"trailing slash given": {func(*admintest.Issuer) {}, "/", true},
-		"trailing slash there": {func(i *admintest.Issuer) { i.Set("issuer", i.URL+"/") }, "", true},
-		"another issuer":       {func(i *admintest.Issuer) { i.Set("issuer", "https://evil.example") }, "", false},
-		"no issuer":            {func(i *admintest.Issuer) { i.Set("issuer", nil) }, "", false},
-		"path differs":         {func(i *admintest.Issuer) { i.Set("issuer", i.URL+"/tenant") }, "", false},
-		"not found":            {func(*admintest.Issuer) {}, "/tenant", false},
-		"issuer not a text":    {func(i *admintest.Issuer) { i.Set("issuer", 5) }, "", false},
-		"no token endpoint":    {func(i *admintest.Issuer) { i.Set("token_endpoint", nil) }, "", false},
-		"script endpoint":      {func(i *admintest.Issuer) { i.Set("authorization_endpoint", "javascript:alert(1)") }, "", false},
-		"relative keys":        {func(i *admintest.Issuer) { i.Set("jwks_uri", "/keys") }, "", false},
-		"token inside":         {func(i *admintest.Issuer) { i.Set("token_endpoint", forbiddenURL(i)+"/token") }, "", false},
-		"keys inside":          {func(i *admintest.Issuer) { i.Set("jwks_uri", forbiddenURL(i)+"/keys") }, "", false},
-		"userinfo inside":      {func(i *admintest.Issuer) { i.Set("userinfo_endpoint", forbiddenURL(i)+"/me") }, "", false},
-		"odd userinfo":         {func(i *admintest.Issuer) { i.Set("userinfo_endpoint", "ftp://x/") }, "", false},
-		"too large":            {func(i *admintest.Issuer) { i.Set("padding", strings.Repeat("x", 70<<10)) }, "", false},
+		"trailing slash in request":   {func(*admintest.Issuer) {}, "/", true},
+		"trailing slash in document":  {func(i *admintest.Issuer) { i.Set("issuer", i.URL+"/") }, "", true},
+		"another issuer":              {func(i *admintest.Issuer) { i.Set("issuer", "https://evil.example") }, "", false},
+		"no issuer":                   {func(i *admintest.Issuer) { i.Set("issuer", nil) }, "", false},
+		"path differs":                {func(i *admintest.Issuer) { i.Set("issuer", i.URL+"/tenant") }, "", false},
+		"not found":                   {func(*admintest.Issuer) {}, "/tenant", false},
+		"issuer not a string":         {func(i *admintest.Issuer) { i.Set("issuer", 5) }, "", false},
+		"no token endpoint":           {func(i *admintest.Issuer) { i.Set("token_endpoint", nil) }, "", false},
+		"script endpoint":             {func(i *admintest.Issuer) { i.Set("authorization_endpoint", "javascript:alert(1)") }, "", false},
+		"relative keys":               {func(i *admintest.Issuer) { i.Set("jwks_uri", "/keys") }, "", false},
+		"forbidden token endpoint":    {func(i *admintest.Issuer) { i.Set("token_endpoint", forbiddenURL(i)+"/token") }, "", false},
+		"forbidden JWKS URI":          {func(i *admintest.Issuer) { i.Set("jwks_uri", forbiddenURL(i)+"/keys") }, "", false},
+		"forbidden userinfo endpoint": {func(i *admintest.Issuer) { i.Set("userinfo_endpoint", forbiddenURL(i)+"/me") }, "", false},
+		"odd userinfo":                {func(i *admintest.Issuer) { i.Set("userinfo_endpoint", "ftp://x/") }, "", false},
+		"too large":                   {func(i *admintest.Issuer) { i.Set("padding", strings.Repeat("x", 70<<10)) }, "", false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			issuer := admintest.NewIssuer(t)
@@ -187,7 +187,7 @@ func TestPutConnection_validatesDiscoveryDocument(t *testing.T) {
 				return
 			}
 			if created := apitest.Run(t, h, api.Do.CreateConnection, apitest.AsOperator(org), f); created.Issuer != created.Discovery.Issuer {
-				t.Fatalf("made %+v with %+v", created, created.Discovery)
+				t.Fatalf("created %+v with %+v", created, created.Discovery)
 			}
 		})
 	}
@@ -238,11 +238,11 @@ func TestPutConnection_storesOptionalSettings(t *testing.T) {
 	}
 	f.ClientSecret, f.SecretExpires = "", nil
 	if updated := apitest.Run(t, h, api.Do.ReplaceConnection, apitest.AsOperator(org, id), f); !updated.SecretExpires.Equal(expires) {
-		t.Fatalf("the end of a kept secret is %v", updated.SecretExpires)
+		t.Fatalf("the unchanged secret now expires at %v", updated.SecretExpires)
 	}
 	f.AuthMethod = "private_key_jwt"
 	if updated := apitest.Run(t, h, api.Do.ReplaceConnection, apitest.AsOperator(org, id), f); updated.SecretExpires != nil {
-		t.Fatalf("with a key of ours there is %+v", updated)
+		t.Fatalf("after switching to private_key_jwt: %+v", updated)
 	}
 	h.wantSecrets(t, org, id, "", "")
 	apitest.WantRejected(t, h, api.Do.RotateSecret, apitest.AsOperator(org, id), directory.KindConflict, "", api.NewSecret{Secret: "x"})
@@ -262,7 +262,7 @@ func TestRotateSecret(t *testing.T) {
 	apitest.Run(t, h, api.Do.ReplaceConnection, apitest.AsOperator(org, id), update)
 	h.wantSecrets(t, org, id, "newer", "hush")
 	if repeated := apitest.Run(t, h, api.Do.RotateSecret, apitest.AsOperator(org, id), api.NewSecret{Secret: "newer"}); repeated.SecretExpires != nil {
-		t.Fatalf("the same again: %+v", repeated)
+		t.Fatalf("after submitting the same secret again: %+v", repeated)
 	}
 	h.wantSecrets(t, org, id, "newer", "hush")
 	third := api.NewSecret{Secret: "third"}
@@ -280,10 +280,10 @@ func TestRotateSecret(t *testing.T) {
 		kind  directory.Kind
 		field string
 	}{
-		"no secret":    {org, api.NewSecret{}, directory.KindInvalid, "client_secret"},
-		"long":         {org, api.NewSecret{Secret: api.Secret(strings.Repeat("x", 2049))}, directory.KindInvalid, "client_secret"},
-		"over already": {org, api.NewSecret{Secret: "x", Expires: &past}, directory.KindInvalid, "expires_at"},
-		"of another":   {other, api.NewSecret{Secret: "x"}, directory.KindNotFound, ""},
+		"no secret":                          {org, api.NewSecret{}, directory.KindInvalid, "client_secret"},
+		"long":                               {org, api.NewSecret{Secret: api.Secret(strings.Repeat("x", 2049))}, directory.KindInvalid, "client_secret"},
+		"already expired":                    {org, api.NewSecret{Secret: "x", Expires: &past}, directory.KindInvalid, "expires_at"},
+		"connection of another organization": {other, api.NewSecret{Secret: "x"}, directory.KindNotFound, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			apitest.WantRejected(t, h, api.Do.RotateSecret, apitest.AsOperator(test.org, id), test.kind, test.field, test.in)
@@ -315,7 +315,7 @@ func TestRotateSecret_onlyOneConcurrentRotationSucceeds(t *testing.T) {
 		}
 	}
 	if got := h.openSecrets(t, org, id); succeeded != 1 || !strings.HasPrefix(got[0], "new ") || got[1] != "hush" {
-		t.Fatalf("%d rotations counted, and the secrets are %q", succeeded, got)
+		t.Fatalf("%d rotations succeeded, and the secrets are %q", succeeded, got)
 	}
 }
 
@@ -332,14 +332,14 @@ func TestDiscovery_warnsAboutUnsupportedSettings(t *testing.T) {
 		configure func(*api.NewConnection)
 		want      []string
 	}{
-		"none":           {func(*admintest.Issuer) {}, func(*api.NewConnection) {}, nil},
-		"no S256":        {func(i *admintest.Issuer) { i.Set("code_challenge_methods_supported", nil) }, func(*api.NewConnection) {}, []string{"no_s256"}},
-		"shared, iss":    {func(*admintest.Issuer) {}, func(f *api.NewConnection) { f.SharedRedirect = true }, nil},
-		"shared, no iss": {func(i *admintest.Issuer) { i.Set("authorization_response_iss_parameter_supported", nil) }, func(f *api.NewConnection) { f.SharedRedirect, f.TrustSharedCallback = true, true }, []string{"shared_redirect_without_iss"}},
-		"post":           {func(*admintest.Issuer) {}, func(f *api.NewConnection) { f.AuthMethod = "client_secret_post" }, []string{"auth_method_not_offered"}},
-		"methods unsaid": {func(i *admintest.Issuer) { i.Set("token_endpoint_auth_methods_supported", nil) }, func(*api.NewConnection) {}, nil},
-		"form_post":      {func(*admintest.Issuer) {}, func(f *api.NewConnection) { f.ResponseMode = "form_post" }, []string{"form_post_not_offered"}},
-		"HS256 only":     {func(i *admintest.Issuer) { i.Set("id_token_signing_alg_values_supported", []string{"HS256", "none"}) }, func(*api.NewConnection) {}, []string{"no_known_algorithm"}},
+		"none":            {func(*admintest.Issuer) {}, func(*api.NewConnection) {}, nil},
+		"no S256":         {func(i *admintest.Issuer) { i.Set("code_challenge_methods_supported", nil) }, func(*api.NewConnection) {}, []string{"no_s256"}},
+		"shared, iss":     {func(*admintest.Issuer) {}, func(f *api.NewConnection) { f.SharedRedirect = true }, nil},
+		"shared, no iss":  {func(i *admintest.Issuer) { i.Set("authorization_response_iss_parameter_supported", nil) }, func(f *api.NewConnection) { f.SharedRedirect, f.TrustSharedCallback = true, true }, []string{"shared_redirect_without_iss"}},
+		"post":            {func(*admintest.Issuer) {}, func(f *api.NewConnection) { f.AuthMethod = "client_secret_post" }, []string{"auth_method_not_offered"}},
+		"methods omitted": {func(i *admintest.Issuer) { i.Set("token_endpoint_auth_methods_supported", nil) }, func(*api.NewConnection) {}, nil},
+		"form_post":       {func(*admintest.Issuer) {}, func(f *api.NewConnection) { f.ResponseMode = "form_post" }, []string{"form_post_not_offered"}},
+		"HS256 only":      {func(i *admintest.Issuer) { i.Set("id_token_signing_alg_values_supported", []string{"HS256", "none"}) }, func(*api.NewConnection) {}, []string{"no_known_algorithm"}},
 		"lists too long": {func(i *admintest.Issuer) {
 			i.Set("response_modes_supported", slices.Repeat([]string{strings.Repeat("x", 400)}, 99))
 		}, func(*api.NewConnection) {}, nil},
@@ -359,15 +359,15 @@ func TestDiscovery_warnsAboutUnsupportedSettings(t *testing.T) {
 			for _, warning := range discovery.Warnings {
 				codes = append(codes, warning.Code)
 				if warning.Detail == "" {
-					t.Errorf("%s says nothing", warning.Code)
+					t.Errorf("warning %s has no detail", warning.Code)
 				}
 			}
 			if !slices.Equal(codes, test.want) {
-				t.Fatalf("warned of %v, want %v", codes, test.want)
+				t.Fatalf("got warnings %v, want %v", codes, test.want)
 			}
 			for _, mode := range discovery.ResponseModes {
 				if len(mode) > 110 || len(discovery.ResponseModes) > 50 {
-					t.Fatal("what the provider said is not bounded")
+					t.Fatal("the list from the identity provider was not truncated")
 				}
 			}
 		})

@@ -41,18 +41,18 @@ func TestConnectionRequest_changesOnlySpecifiedFields(t *testing.T) {
 	}))
 	for _, change := range r.Changes {
 		if strings.HasPrefix(change.Field, "phone") || change.Field == "break_glass" {
-			t.Errorf("nobody chose %+v", change)
+			t.Errorf("unexpected change %+v", change)
 		}
 	}
 	r = h.RunSteps(t, r, activationSteps...)
 	if got := settings(); !reflect.DeepEqual(got, before) {
-		t.Fatalf("the organization had %v and has %v", before, got)
+		t.Fatalf("the organization's settings changed from %v to %v", before, got)
 	}
 
 	// Request a change to one field, and change all other fields before the request is activated.
 	next := apitest.Run(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), newRequestPatch(t, map[string]any{"connection": r.Connection, "scopes": []string{"groups"}}))
 	if want := []api.Change{{Field: "scopes", To: []string{"groups"}}}; !reflect.DeepEqual(next.Changes, want) {
-		t.Fatalf("it would change %+v", next.Changes)
+		t.Fatalf("the request would change %+v", next.Changes)
 	}
 	next = h.RunSteps(t, next, activationSteps[:2]...)
 	apitest.Run(t, h, api.Do.ReplaceConnection, apitest.AsOperator(org, r.Connection), api.NewConnection{
@@ -71,7 +71,7 @@ func TestConnectionRequest_changesOnlySpecifiedFields(t *testing.T) {
 		t.Errorf("the connection is %+v, want %+v", got, want)
 	}
 	if after := settings(); !reflect.DeepEqual(after, between) {
-		t.Errorf("the organization had %v and has %v", between, after)
+		t.Errorf("the organization's settings changed from %v to %v", between, after)
 	}
 	h.wantSecrets(t, org, r.Connection, "hush hush", "")
 }
@@ -132,11 +132,11 @@ func TestConnectionRequest_reportsRejectedClient(t *testing.T) {
 	h.RejectsSecrets = func(*directory.Connection) (newest, all bool) { return true, true }
 	r := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer), activationSteps...)
 	if !r.Refused {
-		t.Error("the provider refuses the client, and nothing says so")
+		t.Error("the response does not report that the identity provider rejects the client")
 	}
 	h.RejectsSecrets = func(*directory.Connection) (newest, all bool) { return false, false }
 	if r = h.RunSteps(t, r, "disable", "enable"); r.Refused {
-		t.Error("the provider knows the client")
+		t.Error("the response reports a rejection although the identity provider accepts the client")
 	}
 }
 
@@ -178,7 +178,7 @@ func TestGetConnection_reportsRejectedSecretUntilAccepted(t *testing.T) {
 	}
 	wantRefused(false) // the connection has only one secret so far
 	if !apitest.Run(t, h, api.Do.RotateSecret, apitest.AsOwner(org, id), api.NewSecret{Secret: "newer"}).Refused {
-		t.Error("the new secret is refused, and the answer does not say so")
+		t.Error("the response does not report that the new secret is rejected")
 	}
 	wantRefused(true)
 	wantRefused(true)
@@ -212,7 +212,7 @@ func TestConnection_ownerCanDisableAndEnable(t *testing.T) {
 				}
 				want := map[bool]string{true: "active", false: "disabled"}[step.on]
 				if r := apitest.Run(t, h, api.Do.GetConnectionRequest, apitest.AsOwner(org, byRequest.ID)); id == byRequest.Connection && r.State != want {
-					t.Errorf("its request is %s", r.State)
+					t.Errorf("the connection's request is %s", r.State)
 				}
 			}
 		})

@@ -45,7 +45,7 @@ func NormalizeAuthority(text string) string {
 func (s *Service) discover(ctx context.Context, r *registration) (*api.Discovery, error) {
 	var d metadata
 	if err := s.deps.Egress.GetJSON(ctx, directory.DiscoveryURL(r.Issuer), maxDiscovery, &d); err != nil {
-		invalid := directory.Errorf(directory.KindInvalid, "issuer", "the issuer's discovery document could not be read: %s", err)
+		invalid := directory.Errorf(directory.KindInvalid, "issuer", "cannot read the issuer's discovery document: %s", err)
 		invalid.Err = fmt.Errorf("discover: %w", err)
 		return nil, invalid
 	}
@@ -81,7 +81,7 @@ func (s *Service) checkEndpointsAllowed(ctx context.Context, d *metadata) error 
 		}
 		err := s.deps.Egress.ValidateURL(ctx, e.url)
 		if errors.Is(err, egress.ErrRefusedAddress) || errors.Is(err, egress.ErrRefusedURL) {
-			invalid := directory.Errorf(directory.KindInvalid, "issuer", "the %s of the discovery document cannot be used: %s", e.name, err)
+			invalid := directory.Errorf(directory.KindInvalid, "issuer", "the %s in the discovery document cannot be used: %s", e.name, err)
 			invalid.Err = err
 			return invalid
 		}
@@ -117,7 +117,7 @@ func (d *metadata) validate(allowHTTP bool) error {
 		}
 		u, err := url.Parse(e.url)
 		if err != nil || u.Host == "" || u.User != nil || u.Fragment != "" || u.Scheme != "https" && !(allowHTTP && u.Scheme == "http") {
-			return directory.Errorf(directory.KindInvalid, "issuer", "the discovery document has no usable %s", e.name)
+			return directory.Errorf(directory.KindInvalid, "issuer", "the discovery document has no valid %s", e.name)
 		}
 	}
 	return nil
@@ -146,23 +146,21 @@ func (d *metadata) warnings(authority string, settings *directory.ConnectionSett
 		api.Warning
 	}{
 		{strings.TrimSuffix(authority, "/") != strings.TrimSuffix(d.Issuer, "/"), api.Warning{Code: "issuer_adopted",
-			Message: message.New("The provider calls itself %s; that is what is stored.", directory.Truncate(d.Issuer, maxIssuer))}},
+			Message: message.New("The identity provider reports its issuer as %s, so that value is stored instead.", directory.Truncate(d.Issuer, maxIssuer))}},
 		{settings.SharedRedirect && !d.SendsIssuer, api.Warning{Code: "shared_redirect_without_iss",
-			Message: message.New("The shared redirect address is chosen, but the provider does not say who it is in its answers (RFC 9207). " +
-				"Register the connection's own redirect address instead, unless the reviewer trusts the provider.")}},
+			Message: message.New("The shared redirect address is selected, but the identity provider does not identify itself in its responses (RFC 9207). Register the connection's own redirect address instead, unless the reviewer trusts the identity provider.")}},
 		{!slices.Contains(d.ChallengeMethods, "S256"), api.Warning{Code: "no_s256",
-			Message: message.New("The provider does not say that it supports PKCE with S256. It is sent anyway; older providers ignore it.")}},
+			Message: message.New("The identity provider does not advertise support for PKCE with S256. The challenge is sent anyway; older identity providers ignore it.")}},
 		{!slices.ContainsFunc(d.SigningAlgorithms, isSupported), api.Warning{Code: "no_known_algorithm",
-			Message: message.New("The provider names no algorithm for ID tokens that is accepted here: %s.", strings.Join(signingAlgorithms, ", "))}},
+			Message: message.New("The identity provider does not list any of the accepted signing algorithms for ID tokens: %s.", strings.Join(signingAlgorithms, ", "))}},
 		{!slices.Contains(methods, string(settings.AuthMethod)), api.Warning{Code: "auth_method_not_offered",
-			Message: message.New("The provider does not offer %s, but %s.", settings.AuthMethod, strings.Join(methods, ", "))}},
+			Message: message.New("The identity provider does not support %s. It supports %s.", settings.AuthMethod, strings.Join(methods, ", "))}},
 		{settings.ResponseMode == directory.ResponseFormPost && !slices.Contains(modes, "form_post"), api.Warning{Code: "form_post_not_offered",
-			Message: message.New("The provider does not say that it supports the response mode form_post.")}},
+			Message: message.New("The identity provider does not advertise support for the form_post response mode.")}},
 		{settings.Prompt == "login" && profile.NoPromptLogin, api.Warning{Code: "prompt_login_not_taken",
-			Message: message.New("The provider does not take the prompt login. It is sent select_account instead, which asks for the account and not for " +
-				"the password.")}},
+			Message: message.New("The identity provider does not support prompt=login. It is sent prompt=select_account instead, which asks users to choose an account but not to enter their password.")}},
 		{directory.IsEntraV1(d.Issuer), api.Warning{Code: "entra_v1",
-			Message: message.New("This is version 1.0 of Microsoft Entra ID. Its version 2.0 is at the same tenant's address with /v2.0 at the end.")}},
+			Message: message.New("This is the v1.0 endpoint of Microsoft Entra ID. To use v2.0, use the same tenant's URL with /v2.0 at the end.")}},
 	} {
 		if w.applies {
 			w.Detail = w.Message.String()

@@ -33,7 +33,7 @@ func TestWarnings_reportsUnsupportedPromptLogin(t *testing.T) {
 func TestRegistration_rejectsMultiTenantIssuer(t *testing.T) {
 	r := registration{Issuer: "https://login.microsoftonline.com/common/v2.0", ClientID: "client"}
 	if e, ok := errors.AsType[*directory.Error](r.normalizeAndValidate(time.Now())); !ok || e.Kind != directory.KindInvalid || e.Field != "issuer" {
-		t.Errorf("answered %v", e)
+		t.Errorf("got error %v", e)
 	}
 }
 

@@ -155,7 +155,7 @@ func (s *Service) claimDomains(ctx context.Context, call api.Call, names []strin
 func explainDomainConflict(err error, field string) error {
 	if e, ok := errors.AsType[*directory.Error](err); ok && e.Kind == directory.KindConflict {
 		return directory.Errorf(directory.KindConflict, field,
-			"another organization of this region has proved this domain; the operator of the service can help")
+			"another organization in this region has already verified this domain; contact the operator of the service for help")
 	}
 	return err
 }
@@ -164,17 +164,17 @@ func explainDomainConflict(err error, field string) error {
 func validateClaimable(field, name string) error {
 	if directory.ValidateDomain(name) != nil || len(name) > maxDomainLength {
 		return directory.Errorf(directory.KindInvalid, field,
-			"%q is not a domain name in its ASCII form, like acme.example or xn--bcher-kva.example", directory.Truncate(name, maxDomainLength))
+			"%q is not a valid domain name in ASCII form, such as acme.example or xn--bcher-kva.example", directory.Truncate(name, maxDomainLength))
 	}
 	if ascii, err := idna.Lookup.ToASCII(name); err != nil || ascii != name {
-		return directory.Errorf(directory.KindInvalid, field, "%q is not a domain name in its ASCII form (IDNA A-labels)", name)
+		return directory.Errorf(directory.KindInvalid, field, "%q is not a valid domain name in ASCII form (IDNA A-labels)", name)
 	}
 	registrable, err := publicsuffix.EffectiveTLDPlusOne(name)
 	if err != nil {
-		return directory.Errorf(directory.KindInvalid, field, "%q is a public suffix: names below it belong to others", name)
+		return directory.Errorf(directory.KindInvalid, field, "%q is a public suffix and cannot be claimed", name)
 	}
 	if IsPublicEmailDomain(registrable) {
-		return directory.Errorf(directory.KindInvalid, field, "%q is of a mail service that is open to everybody", name)
+		return directory.Errorf(directory.KindInvalid, field, "%q belongs to a public email service and cannot be claimed", name)
 	}
 	return nil
 }
@@ -262,5 +262,5 @@ func ignoreDomainError(err error) error {
 }
 
 func domainNotFoundError(name string) error {
-	return directory.Errorf(directory.KindNotFound, "", "there is no domain %q", directory.Truncate(name, maxDomainLength))
+	return directory.Errorf(directory.KindNotFound, "", "domain %q not found", directory.Truncate(name, maxDomainLength))
 }

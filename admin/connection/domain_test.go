@@ -36,20 +36,20 @@ func TestDomain_isVerifiedByTXTRecord(t *testing.T) {
 		t.Fatalf("claim %+v", claim)
 	}
 	if second := h.ClaimDomain(t, org, "acme.example"); *second.Record != record {
-		t.Fatal("a second claim has another record")
+		t.Fatal("claiming the domain again returned a different record")
 	}
 	seen := h.verifyDomain(t, org, "acme.example", "missing").Look.Resolvers
 	if len(seen) != 1 || len(seen[0].Records) != 0 || seen[0].Problem != "" {
-		t.Fatalf("nothing there: %+v", seen)
+		t.Fatalf("without a record: %+v", seen)
 	}
 	h.DNS.SetTXT(record.Name, "v=spf1 -all", "domicile-verification=wrong\x07ä")
 	seen = h.verifyDomain(t, org, "acme.example", "missing").Look.Resolvers
 	if !slices.Equal(seen[0].Records, []string{"v=spf1 -all", "domicile-verification=wrong??"}) {
-		t.Fatalf("shown %q", seen[0].Records)
+		t.Fatalf("got records %q", seen[0].Records)
 	}
 	h.DNS.SetTXTStrings(record.Name, record.Value[:30], record.Value[30:])
 	if verified := h.verifyDomain(t, org, "acme.example", "found"); verified.State != "verified" || !verified.Belongs || verified.Verified == nil {
-		t.Fatalf("proved: %+v", verified)
+		t.Fatalf("after verification: %+v", verified)
 	}
 	if got := apitest.Run(t, h, api.Do.GetOrganization, apitest.AsOperator(org)); !slices.Equal(got.Domains, []string{"acme.example"}) {
 		t.Fatalf("the organization has %v", got.Domains)
@@ -123,12 +123,12 @@ func TestVerifyDomain_requiresResolversToAgree(t *testing.T) {
 		set  func(record, value string, a, b *dnstest.Server)
 		want string
 	}{
-		"both":         {func(r, v string, a, b *dnstest.Server) { a.SetTXT(r, v); b.SetTXT(r, v) }, "found"},
-		"one":          {func(r, v string, a, _ *dnstest.Server) { a.SetTXT(r, v) }, "unclear"},
-		"none":         {func(string, string, *dnstest.Server, *dnstest.Server) {}, "missing"},
-		"one fails":    {func(r, v string, a, b *dnstest.Server) { a.SetTXT(r, v); b.SetMode(dnstest.Failing) }, "found"},
-		"one is quiet": {func(r, v string, a, b *dnstest.Server) { a.SetMode(dnstest.Silent); b.SetTXT(r, v) }, "found"},
-		"both fail":    {func(_, _ string, a, b *dnstest.Server) { a.SetMode(dnstest.Failing); b.SetMode(dnstest.Refusing) }, "unclear"},
+		"both":          {func(r, v string, a, b *dnstest.Server) { a.SetTXT(r, v); b.SetTXT(r, v) }, "found"},
+		"one":           {func(r, v string, a, _ *dnstest.Server) { a.SetTXT(r, v) }, "unclear"},
+		"none":          {func(string, string, *dnstest.Server, *dnstest.Server) {}, "missing"},
+		"one fails":     {func(r, v string, a, b *dnstest.Server) { a.SetTXT(r, v); b.SetMode(dnstest.Failing) }, "found"},
+		"one times out": {func(r, v string, a, b *dnstest.Server) { a.SetMode(dnstest.Silent); b.SetTXT(r, v) }, "found"},
+		"both fail":     {func(_, _ string, a, b *dnstest.Server) { a.SetMode(dnstest.Failing); b.SetMode(dnstest.Refusing) }, "unclear"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			h, other := newHarness(t), dnstest.New(t)
@@ -171,12 +171,12 @@ func TestRecheckDomains_losesDomainAfterRepeatedMisses(t *testing.T) {
 	queriesBefore := h.DNS.QueryCount("udp")
 	recheck(6 * day)
 	if h.DNS.QueryCount("udp") != queriesBefore {
-		t.Fatal("looked too early")
+		t.Fatal("domains were rechecked too early")
 	}
 	h.DNS.SetTXT(directory.ChallengeName("b.example"))
 	recheck(day + time.Hour)
 	if queries := h.DNS.QueryCount("udp") - queriesBefore; queries != 3 {
-		t.Fatalf("%d questions", queries)
+		t.Fatalf("got %d DNS queries, want 3", queries)
 	}
 	want("a.example", "verified", true, 0)
 	want("b.example", "verified", true, 1)
@@ -189,7 +189,7 @@ func TestRecheckDomains_losesDomainAfterRepeatedMisses(t *testing.T) {
 	want("a.example", "verified", true, 0)
 	want("b.example", "lost", false, 3)
 	if claim := h.ClaimDomain(t, org, "b.example"); claim.State != "pending" {
-		t.Fatalf("a lost domain claimed again is %+v", claim)
+		t.Fatalf("after claiming a lost domain again: %+v", claim)
 	}
 }
 
@@ -217,7 +217,7 @@ func TestRecheckDomains_returnsOnlyLedgerErrors(t *testing.T) {
 			return test.err
 		})
 		if err := h.RecheckDomains(t.Context()); (err != nil) != test.fails {
-			t.Errorf("%v made %v", test.err, err)
+			t.Errorf("with ledger error %v: got %v", test.err, err)
 		}
 	}
 }
@@ -268,6 +268,6 @@ func TestVerifyDomain_findsMisplacedRecord(t *testing.T) {
 		h.DNS.SetTXT(test.at)
 	}
 	if result := h.verifyDomain(t, org, "acme.example", "missing").Look; result.FoundAt != "" || result.Enter != "" {
-		t.Errorf("there is no record: %+v", result)
+		t.Errorf("without a record: %+v", result)
 	}
 }

@@ -13,7 +13,7 @@ import (
 // reserved for owners.
 func (f *connectionRequestFields) restrictToCaller(call api.Call, o *state.Organization, old *directory.ConnectionRequest) error {
 	if f.directorySync && !call.HasScope("directory-sync:set-up") {
-		return directory.Errorf(directory.KindForbidden, "directory_sync", "neither this key nor this link lets you ask for SCIM")
+		return directory.Errorf(directory.KindForbidden, "directory_sync", "this API key or setup link does not have permission to request SCIM")
 	}
 	if !call.Guest {
 		return nil
@@ -24,7 +24,7 @@ func (f *connectionRequestFields) restrictToCaller(call api.Call, o *state.Organ
 		breakGlass, phone = org.BreakGlass, org.Phone
 	}
 	if len(f.breakGlass) > 0 && !slices.Equal(f.breakGlass, breakGlass) && !slices.Equal(f.breakGlass, org.BreakGlass) {
-		return directory.Errorf(directory.KindForbidden, "break_glass", "only an owner of the organization who is signed in may choose break-glass addresses")
+		return directory.Errorf(directory.KindForbidden, "break_glass", "only a signed-in owner of the organization can set break-glass addresses")
 	}
 	f.phone, f.breakGlass = phone, breakGlass
 	if choices := f.choices(); choices.ValidateBreakGlass(org) != nil { // an owner chose addresses in domains that the request no longer includes

@@ -119,7 +119,7 @@ func (s *Service) createConnectionRequest(ctx context.Context, call api.Call, in
 			return next, checkConnectionLimit(o)
 		}
 		if _, ok := o.Connection(connection); !ok {
-			return nil, directory.Errorf(directory.KindInvalid, "connection", "the organization has no connection %q", connection)
+			return nil, directory.Errorf(directory.KindInvalid, "connection", "connection %q not found in the organization", connection)
 		}
 		return next, nil
 	})
@@ -155,7 +155,7 @@ func (s *Service) editConnectionRequest(ctx context.Context, call api.Call, in a
 	fields, discovery, err := s.prepareRequest(ctx, call, applyPatch, func(o *state.Organization) (*directory.ConnectionRequest, error) {
 		old, err := findConnectionRequest(o, call, body.Version)
 		if err == nil && !old.State.IsEditable() {
-			err = directory.Errorf(directory.KindConflict, "state", "the request is %s and cannot be changed; make a new one", old.State)
+			err = directory.Errorf(directory.KindConflict, "state", "the connection request is %s and cannot be edited; create a new one", old.State)
 		}
 		return old, err
 	})
@@ -299,8 +299,7 @@ func (f *connectionRequestFields) checkSecretNotLost(o *state.Organization, old 
 	if before := secretState(old, active); before != secretGiven && before != secretKept {
 		return nil
 	}
-	return directory.Errorf(directory.KindInvalid, "client_secret", "client_secret stays with the client that it was given for, and issuer or "+
-		"client_id are others now: send the new client's secret too, or choose the auth_method private_key_jwt")
+	return directory.Errorf(directory.KindInvalid, "client_secret", "client_secret cannot be reused because issuer or client_id changed; send the new client's secret, or set auth_method to private_key_jwt")
 }
 
 // checkClientUnused rejects a client that another connection in the region uses, so that no one reviews a request that
@@ -311,11 +310,9 @@ func checkClientUnused(view *state.View, o *state.Organization, request *directo
 	case !taken || holder.ID == request.Connection:
 		return nil
 	case holder.Organization == request.Organization:
-		return directory.Errorf(directory.KindConflict, "client_id", "client_id is in use: the connection %q has this client of "+
-			"this issuer. To change it, make a request for that connection", connectionName(o, holder))
+		return directory.Errorf(directory.KindConflict, "client_id", "client_id is already used with this issuer by the connection %q; to change that connection, create a request for it", connectionName(o, holder))
 	default:
-		return directory.Errorf(directory.KindConflict, "client_id", "client_id is in use: another connection of this region has this client of "+
-			"this issuer. Register a client of its own at the provider")
+		return directory.Errorf(directory.KindConflict, "client_id", "client_id is already used with this issuer by another connection in this region; register a separate client at the identity provider")
 	}
 }
 
@@ -407,7 +404,7 @@ func (s *Service) isClientRejected(ctx context.Context, call api.Call, connectio
 
 func validateStep(step directory.ConnectionRequestStep, in *api.ConnectionRequestApproval) error {
 	if step == directory.StepApprove && in.Version == 0 {
-		return directory.Errorf(directory.KindInvalid, "version", "say which version of the request was reviewed")
+		return directory.Errorf(directory.KindInvalid, "version", "version is required; specify the version of the request that was reviewed")
 	}
 	return input.ValidateNote(in.Note, step == directory.StepReturn)
 }
@@ -427,7 +424,7 @@ func buildStepNote(step directory.ConnectionRequestStep, request *directory.Conn
 	}
 	note := strings.TrimSpace(trustedNote + "\n" + in.Note)
 	if len(note) > directory.MaxNote {
-		return "", directory.Errorf(directory.KindInvalid, "note", "the note must be shorter by %d bytes", len(note)-directory.MaxNote)
+		return "", directory.Errorf(directory.KindInvalid, "note", "the note is too long; shorten it by %d bytes", len(note)-directory.MaxNote)
 	}
 	return note, nil
 }
@@ -438,16 +435,14 @@ func checkSharedCallbackTrust(s *directory.ConnectionSettings, trusted bool) err
 	if trusted || !s.SharesRedirectWithoutIssuer() {
 		return nil
 	}
-	return directory.Errorf(directory.KindConflict, "trust_shared_callback", "trust_shared_callback is required: the connection uses the redirect "+
-		"address that all share, and the provider does not say who it is in its answers (RFC 9207), which alone would keep them apart from "+
-		"another provider's. Have the connection's own redirect address registered instead, unless you trust this provider")
+	return directory.Errorf(directory.KindConflict, "trust_shared_callback", "trust_shared_callback is required because the connection uses the shared redirect address and the identity provider does not identify itself in its responses (RFC 9207), so they cannot be distinguished from another provider's; unless you trust this provider, register the connection's own redirect address instead")
 }
 
 // checkStepAllowed checks the preconditions of a step before it is proposed, because the ledger's own errors would not
 // tell the user how to fix the problem.
 func checkStepAllowed(view *state.View, o *state.Organization, request *directory.ConnectionRequest, step directory.ConnectionRequestStep) error {
 	if !request.State.AllowsStep(step) {
-		return directory.Errorf(directory.KindConflict, "state", "the request is %s; it cannot take the step %q", request.State, step)
+		return directory.Errorf(directory.KindConflict, "state", "the request is %s, so the step %q is not allowed", request.State, step)
 	}
 	if step == directory.StepSubmit || step == directory.StepApprove || step == directory.StepActivate {
 		wanted := request.ToConnection()
@@ -468,7 +463,7 @@ func checkStepAllowed(view *state.View, o *state.Organization, request *director
 	}
 	active, exists := o.Connection(request.Connection)
 	if secretState(request, active) == secretMissing {
-		return directory.Errorf(directory.KindInvalid, "client_secret", "the request needs a client secret; change the request and enter it")
+		return directory.Errorf(directory.KindInvalid, "client_secret", "the request requires a client secret; edit the request to add one")
 	}
 	if !exists {
 		return checkConnectionLimit(o)
@@ -558,10 +553,10 @@ func (s *Service) deleteConnectionRequest(ctx context.Context, call api.Call, _ 
 func findConnectionRequest(o *state.Organization, call api.Call, version uint64) (*directory.ConnectionRequest, error) {
 	request, ok := o.ConnectionRequest(directory.ConnectionRequestID(call.ID))
 	if !ok {
-		return nil, directory.Errorf(directory.KindNotFound, "", "there is no connection request %q", call.ID)
+		return nil, directory.Errorf(directory.KindNotFound, "", "connection request %q not found", call.ID)
 	}
 	if version != 0 && version != request.Version {
-		return nil, directory.Errorf(directory.KindStale, "version", "the request was changed meanwhile; look at it again")
+		return nil, directory.Errorf(directory.KindStale, "version", "the request has changed since you last read it; review it again")
 	}
 	return EffectiveRequest(o, request), nil
 }

@@ -27,7 +27,7 @@ func TestConnectionRequest_goesFromDraftToActive(t *testing.T) {
 	org := h.CreateOrganization(t, "acme")
 	r := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer))
 	if r.Discovery.Issuer != issuer.URL || r.State != "draft" || r.ClientSecret != "given" || r.Author != apitest.Owner {
-		t.Fatalf("made %+v with %+v", r, r.Discovery)
+		t.Fatalf("created %+v with %+v", r, r.Discovery)
 	}
 	if want := []api.ConnectionRequestDomain{{Name: "acme.example", State: "pending"}}; !slices.Equal(r.Domains, want) {
 		t.Fatalf("domains %+v", r.Domains)
@@ -35,7 +35,7 @@ func TestConnectionRequest_goesFromDraftToActive(t *testing.T) {
 	apitest.WantRejected(t, h, api.Do.GetConnection, apitest.AsOperator(org, r.Connection), directory.KindNotFound, "") // a draft has no connection yet
 	setup := r.ConnectionSetup
 	if !strings.HasSuffix(setup.RedirectURI, "/signin-oidc/"+r.Connection) {
-		t.Fatalf("the provider is to call back at %s", setup.RedirectURI)
+		t.Fatalf("the redirect URI is %s", setup.RedirectURI)
 	}
 	r = h.RunSteps(t, r, "submit", "return")
 	if r.Note != "look again" || r.Reviewer != apitest.Actor || r.State != "changes_requested" {
@@ -55,7 +55,7 @@ func TestConnectionRequest_goesFromDraftToActive(t *testing.T) {
 		t.Fatalf("the organization is %+v", got)
 	}
 	if len(r.Changes) != 0 || r.ClientSecret != "kept" {
-		t.Fatalf("in force and %+v, secret %s", r.Changes, r.ClientSecret)
+		t.Fatalf("the active request has changes %+v and secret state %s", r.Changes, r.ClientSecret)
 	}
 	r = h.RunSteps(t, r, "disable")
 	wantEnabled(false)
@@ -90,7 +90,7 @@ func TestStepConnectionRequest_allowsOnlyValidTransitions(t *testing.T) {
 				}
 				apitest.WantError(t, err, directory.KindConflict, "state")
 				if got := apitest.Run(t, h, api.Do.GetConnectionRequest, apitest.AsOperator(r.Organization.ID, r.ID)); got.Version != r.Version {
-					t.Fatalf("a refused step made %+v", got)
+					t.Fatalf("a rejected step changed the request to %+v", got)
 				}
 			})
 		}
@@ -169,7 +169,7 @@ func TestAttack44_requestDoesNotReuseSecretForAnotherClient(t *testing.T) {
 			change(&moved)
 			apitest.WantRejected(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, r.ID), directory.KindInvalid, "client_secret", apitest.FullPatch(toEdit(moved)))
 			if got := apitest.Run(t, h, api.Do.GetConnectionRequest, apitest.AsOperator(org, r.ID)); got.ClientSecret != "given" || got.Issuer != r.Issuer || got.ClientID != r.ClientID {
-				t.Fatalf("refused, and now %+v", got)
+				t.Fatalf("a rejected edit changed the request to %+v", got)
 			}
 			moved.AuthMethod = "private_key_jwt"
 			h.editAndWantSecret(t, org, r.ID, moved, "not_needed")
@@ -181,7 +181,7 @@ func TestAttack44_requestDoesNotReuseSecretForAnotherClient(t *testing.T) {
 			h.editAndWantSecret(t, org, r.ID, apitest.NewConnectionRequest(issuer), "given")
 		})
 	}
-	t.Run("of the connection", func(t *testing.T) {
+	t.Run("secret of the active connection", func(t *testing.T) {
 		r := h.RunSteps(t, apitest.Run(t, h, api.Do.GetConnectionRequest, apitest.AsOperator(org, r.ID)), activationSteps...)
 		change := apitest.NewConnectionRequest(other)
 		change.Connection, change.ClientSecret = r.Connection, ""
@@ -232,7 +232,7 @@ func TestConnectionRequest_rejectsClientInUse(t *testing.T) {
 	apitest.Run(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, early.ID), apitest.FullPatch(toEdit(in)))
 	// Within the same organization, the error names the connection, and a request to change that connection is allowed.
 	if msg := apitest.WantRejected(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(other), directory.KindConflict, "client_id", apitest.FullPatch(taken)); !strings.Contains(msg, strconv.Quote(holder.Name)) || strings.Contains(msg, holder.Connection) {
-		t.Errorf("at home: %s", msg)
+		t.Errorf("in the same organization: %s", msg)
 	}
 	taken.Connection, taken.JustInTime = holder.Connection, true
 	h.CreateRequest(t, other, taken, activationSteps...)
@@ -347,7 +347,7 @@ func TestConnectionRequest_switchToPrivateKeyRemovesSecret(t *testing.T) {
 	}
 	in.AuthMethod = "client_secret_post"
 	if third := h.CreateRequest(t, org, in); third.ClientSecret != "missing" {
-		t.Errorf("back without a secret: %s", third.ClientSecret)
+		t.Errorf("after switching back without a secret, the secret is %s", third.ClientSecret)
 	}
 }
 
@@ -361,20 +361,20 @@ func TestCreateConnectionRequest_rejectsInvalidInput(t *testing.T) {
 		kind   directory.Kind
 		field  string
 	}{
-		"issuer missing":        {func(f *api.NewConnectionRequest) { f.Issuer = "" }, directory.KindInvalid, "issuer"},
-		"issuer a file":         {func(f *api.NewConnectionRequest) { f.Issuer = "file:///issuer" }, directory.KindInvalid, "issuer"},
-		"client id missing":     {func(f *api.NewConnectionRequest) { f.ClientID = "" }, directory.KindInvalid, "client_id"},
-		"secret that ended":     {func(f *api.NewConnectionRequest) { f.SecretExpires = &past }, directory.KindInvalid, "client_secret_expires_at"},
-		"secret without need":   {func(f *api.NewConnectionRequest) { f.AuthMethod = "private_key_jwt" }, directory.KindInvalid, "client_secret"},
-		"response mode":         {func(f *api.NewConnectionRequest) { f.ResponseMode = "fragment" }, directory.KindInvalid, "response_mode"},
-		"prompt":                {func(f *api.NewConnectionRequest) { f.Prompt = "none" }, directory.KindInvalid, "prompt"},
-		"max age":               {func(f *api.NewConnectionRequest) { f.MaxAge = -1 }, directory.KindInvalid, "max_age"},
-		"public suffix":         {func(f *api.NewConnectionRequest) { f.Domains, f.BreakGlass = []string{"co.uk"}, nil }, directory.KindInvalid, "domains"},
-		"free mail":             {func(f *api.NewConnectionRequest) { f.Domains, f.BreakGlass = []string{"gmail.com"}, nil }, directory.KindInvalid, "domains"},
-		"twice":                 {func(f *api.NewConnectionRequest) { f.Domains = []string{"a.example", "A.example"} }, directory.KindInvalid, "domains"},
-		"another's domain":      {func(f *api.NewConnectionRequest) { f.Domains = []string{"acme.example", "taken.example"} }, directory.KindConflict, "domains"},
-		"break-glass elsewhere": {func(f *api.NewConnectionRequest) { f.BreakGlass = []string{"a@evil.example"} }, directory.KindInvalid, "break_glass"},
-		"break-glass suffix":    {func(f *api.NewConnectionRequest) { f.BreakGlass = []string{"a@evilacme.example"} }, directory.KindInvalid, "break_glass"},
+		"issuer missing":                 {func(f *api.NewConnectionRequest) { f.Issuer = "" }, directory.KindInvalid, "issuer"},
+		"issuer a file":                  {func(f *api.NewConnectionRequest) { f.Issuer = "file:///issuer" }, directory.KindInvalid, "issuer"},
+		"client id missing":              {func(f *api.NewConnectionRequest) { f.ClientID = "" }, directory.KindInvalid, "client_id"},
+		"expired secret":                 {func(f *api.NewConnectionRequest) { f.SecretExpires = &past }, directory.KindInvalid, "client_secret_expires_at"},
+		"secret with private_key_jwt":    {func(f *api.NewConnectionRequest) { f.AuthMethod = "private_key_jwt" }, directory.KindInvalid, "client_secret"},
+		"response mode":                  {func(f *api.NewConnectionRequest) { f.ResponseMode = "fragment" }, directory.KindInvalid, "response_mode"},
+		"prompt":                         {func(f *api.NewConnectionRequest) { f.Prompt = "none" }, directory.KindInvalid, "prompt"},
+		"max age":                        {func(f *api.NewConnectionRequest) { f.MaxAge = -1 }, directory.KindInvalid, "max_age"},
+		"public suffix":                  {func(f *api.NewConnectionRequest) { f.Domains, f.BreakGlass = []string{"co.uk"}, nil }, directory.KindInvalid, "domains"},
+		"public email domain":            {func(f *api.NewConnectionRequest) { f.Domains, f.BreakGlass = []string{"gmail.com"}, nil }, directory.KindInvalid, "domains"},
+		"twice":                          {func(f *api.NewConnectionRequest) { f.Domains = []string{"a.example", "A.example"} }, directory.KindInvalid, "domains"},
+		"domain of another organization": {func(f *api.NewConnectionRequest) { f.Domains = []string{"acme.example", "taken.example"} }, directory.KindConflict, "domains"},
+		"break-glass elsewhere":          {func(f *api.NewConnectionRequest) { f.BreakGlass = []string{"a@evil.example"} }, directory.KindInvalid, "break_glass"},
+		"break-glass suffix":             {func(f *api.NewConnectionRequest) { f.BreakGlass = []string{"a@evilacme.example"} }, directory.KindInvalid, "break_glass"},
 		"break-glass many": {func(f *api.NewConnectionRequest) {
 			f.BreakGlass = []string{"a@acme.example", "b@acme.example", "c@acme.example", "d@acme.example", "e@acme.example", "f@acme.example"}
 		}, directory.KindTooLarge, "break_glass"},
@@ -387,10 +387,10 @@ func TestCreateConnectionRequest_rejectsInvalidInput(t *testing.T) {
 		})
 	}
 	if issuer.RequestCount() != 0 {
-		t.Fatal("the network was asked for a request that could be refused without it")
+		t.Fatal("the issuer was contacted for a request that could have been rejected locally")
 	}
 	if claims := apitest.Run(t, h, api.Do.ListDomains, apitest.AsOperator(org)).Domains; len(claims) != 0 {
-		t.Fatalf("refused requests left %+v", claims)
+		t.Fatalf("rejected requests left claims: %+v", claims)
 	}
 	apitest.WantRejected(t, h, api.Do.CreateConnectionRequest, apitest.AsOperator("nobody"), directory.KindNotFound, "", apitest.FullPatch(apitest.NewConnectionRequest(issuer)))
 }
@@ -415,7 +415,7 @@ func TestCreateConnectionRequest_enforcesLimit(t *testing.T) {
 		}
 	}
 	if all := apitest.Run(t, h, api.Do.ListConnectionRequests, apitest.AsOperator(org)).Requests; len(all) != directory.MaxConnectionRequests || rejected != 5 {
-		t.Fatalf("%d requests, %d refused", len(all), rejected)
+		t.Fatalf("%d requests created, %d rejected", len(all), rejected)
 	}
 }
 
@@ -455,7 +455,7 @@ func TestReviewConnectionRequests(t *testing.T) {
 		t.Fatalf("seen %v", seen)
 	}
 	if all := apitest.Run(t, h, api.Do.ReviewConnectionRequests, apitest.AsOperator()).Requests; len(all) != 6 {
-		t.Fatalf("all are %d", len(all))
+		t.Fatalf("got %d requests, want 6", len(all))
 	}
 	apitest.WantRejected(t, h, api.Do.ReviewConnectionRequests, apitest.AsOperator(), directory.KindInvalid, "page_token", api.ConnectionRequestQuery{Paging: api.Paging{PageToken: "AAAA"}})
 }

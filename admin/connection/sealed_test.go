@@ -25,12 +25,12 @@ func TestResolveSecret_tracksCertificateExpiry(t *testing.T) {
 		expires *time.Time
 		want    directory.Time
 	}{
-		"given":                    {new(directory.Connection), entra, &given, 5000},
-		"kept":                     {newConnection(directory.AuthPrivateKey, entra), entra, nil, 7000},
-		"renewed":                  {newConnection(directory.AuthPrivateKey, entra), entra, &given, 5000},
-		"of the secret before":     {newConnection(directory.AuthPost, entra), entra, nil, 0},
-		"of another provider":      {newConnection(directory.AuthPrivateKey, "https://acme.okta.com"), entra, nil, 0},
-		"of keys that are fetched": {newConnection(directory.AuthPrivateKey, "https://acme.okta.com"), "https://acme.okta.com", &given, 0},
+		"given":                            {new(directory.Connection), entra, &given, 5000},
+		"kept":                             {newConnection(directory.AuthPrivateKey, entra), entra, nil, 7000},
+		"renewed":                          {newConnection(directory.AuthPrivateKey, entra), entra, &given, 5000},
+		"previously used a secret":         {newConnection(directory.AuthPost, entra), entra, nil, 0},
+		"previously used another provider": {newConnection(directory.AuthPrivateKey, "https://acme.okta.com"), entra, nil, 0},
+		"provider fetches keys":            {newConnection(directory.AuthPrivateKey, "https://acme.okta.com"), "https://acme.okta.com", &given, 0},
 	} {
 		in := registration{Issuer: test.issuer, ClientID: "client", SecretExpires: test.expires}
 		in.AuthMethod = directory.AuthPrivateKey

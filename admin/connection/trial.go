@@ -113,7 +113,7 @@ func (s *Service) previewSignIn(ctx context.Context, call api.Call, in api.SignI
 }
 
 func singleChangeError() error {
-	return directory.Errorf(directory.KindInvalid, "", "say one change: require_sso, disable_request, disable_connection, delete_domain or suspended")
+	return directory.Errorf(directory.KindInvalid, "", "specify exactly one of require_sso, disable_request, disable_connection, delete_domain or suspended")
 }
 
 func (s *Service) compareSignIn(current, changed *state.View, id directory.OrganizationID) api.SignInPreview {

@@ -54,11 +54,11 @@ func TestPreviewSignIn_matchesSignInRules(t *testing.T) {
 		disable      string
 		want         []string
 	}{
-		"the main connection":           {main, sub, "main", []string{"contractor", "linked", "new"}},
-		"the main one names no domains": {nil, sub, "main", []string{"contractor", "linked", "new"}},
-		"the second is for the rest":    {main, nil, "main", []string{"contractor", "linked", "new"}},
-		"the second connection":         {main, sub, "second", []string{"guest", "subsidiary"}},
-		"a successor for all domains":   {nil, nil, "main", []string{"contractor"}},
+		"the main connection":                   {main, sub, "main", []string{"contractor", "linked", "new"}},
+		"the main connection has no domains":    {nil, sub, "main", []string{"contractor", "linked", "new"}},
+		"the second connection is the fallback": {main, nil, "main", []string{"contractor", "linked", "new"}},
+		"the second connection":                 {main, sub, "second", []string{"guest", "subsidiary"}},
+		"both connections cover all domains":    {nil, nil, "main", []string{"contractor"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			h := newHarness(t)

@@ -42,10 +42,10 @@ func TestList_includesLogRowsOnRequest(t *testing.T) {
 	}
 	page, err := s.List(t.Context(), apiCall, api.EventQuery{})
 	if err != nil || slices.ContainsFunc(page.Events, func(e api.Event) bool { return e.Log != nil }) {
-		t.Errorf("without being asked for: %+v, %v", page.Events, err)
+		t.Errorf("without requesting logs: %+v, %v", page.Events, err)
 	}
 	for name, call := range map[string]api.Call{
-		"a key without the right": {Organization: acme, Caller: api.Caller{Rights: []string{"events:read"}}}, "one of the region": {Caller: api.Caller{Rights: []string{"events:read"}}},
+		"organization key without the permission": {Organization: acme, Caller: api.Caller{Rights: []string{"events:read"}}}, "region key without the permission": {Caller: api.Caller{Rights: []string{"events:read"}}},
 	} {
 		if _, err := s.List(t.Context(), call, api.EventQuery{Logs: true}); directory.KindOf(err) != directory.KindForbidden {
 			t.Errorf("%s: %v", name, err)

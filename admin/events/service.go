@@ -82,7 +82,7 @@ func (s *Service) List(ctx context.Context, call api.Call, in api.EventQuery) (a
 		return api.Events{}, err
 	}
 	if in.Logs && !call.HasScope(logsPermission) {
-		return api.Events{}, directory.Errorf(directory.KindForbidden, "logs", "the logs want the right %s", logsPermission)
+		return api.Events{}, directory.Errorf(directory.KindForbidden, "logs", "reading logs requires the %s permission", logsPermission)
 	}
 	page, err := s.ReadAfter(ctx, call, after, ReadOptions{cmp.Or(in.Size, defaultSize), in.Logs, time.Duration(in.Wait) * time.Second})
 	return api.Events{Events: collections.Map(page.Events, func(e PositionedEvent) api.Event { return e.Event }), Next: Cursor(page.Next), More: page.More}, err
@@ -188,7 +188,7 @@ func ParseCursor(text string) (directory.EventPosition, error) {
 	if p := (directory.EventPosition{Seq: seq, Ordinal: ordinal, At: directory.Time(at)}); ok && err == nil && Cursor(p) == text {
 		return p, nil
 	}
-	return directory.EventPosition{}, directory.Errorf(directory.KindInvalid, "after", "after must be the id of an event, or the next of an earlier answer")
+	return directory.EventPosition{}, directory.Errorf(directory.KindInvalid, "after", "after must be an event ID or the value of next from an earlier response")
 }
 
 // Cursor formats a position as an event ID.
@@ -234,7 +234,7 @@ func readPage(view *state.View, call api.Call, after directory.EventPosition, op
 	o, isOrganization := feed.(*state.Organization)
 	if !feed.HasEvent(after) && after != lost && !isLogPosition(view, o, after) || after.Before(lost) {
 		return page, directory.Errorf(directory.KindGone, "after",
-			"events after this place are not kept any more, or the region was restored from a backup: read a snapshot and go on from its end")
+			"events after this cursor have expired, or the region was restored from a backup; read a snapshot and continue from its end")
 	}
 	page.Next, page.View = after, view
 	merged := merger{after: after, size: opts.Size + 1}

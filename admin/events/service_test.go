@@ -46,7 +46,7 @@ func TestList_rejectsCursorLostInRestore(t *testing.T) {
 	for i := range 3 {
 		createUser(l, fmt.Sprint("alan", i))
 		if _, err := s.List(t.Context(), call, api.EventQuery{After: received.Next}); directory.KindOf(err) != directory.KindGone {
-			t.Errorf("%d people later: %v", i+1, err)
+			t.Errorf("after %d more users: %v", i+1, err)
 		}
 	}
 	if _, err := s.List(t.Context(), call, api.EventQuery{After: received.Events[0].ID}); err != nil {
@@ -123,10 +123,10 @@ func TestList_dropsOldestEventsOverLimit(t *testing.T) {
 	}
 	for _, call := range []api.Call{apiCall, {}} {
 		if _, err := s.List(t.Context(), call, api.EventQuery{After: first.Next}); directory.KindOf(err) != directory.KindGone {
-			t.Errorf("events of %q that are gone: %v", call.Organization, err)
+			t.Errorf("reading expired events of %q: %v", call.Organization, err)
 		}
 		if page, err := s.List(t.Context(), call, api.EventQuery{After: "oldest"}); err != nil || len(page.Events) != 200 || !page.More {
-			t.Errorf("what is kept of %q: %d events, %v", call.Organization, len(page.Events), err)
+			t.Errorf("retained events of %q: got %d, %v", call.Organization, len(page.Events), err)
 		}
 		last, err := s.List(t.Context(), call, api.EventQuery{Last: 10})
 		if err != nil || len(last.Events) != 10 || last.More {

@@ -14,7 +14,7 @@ import (
 func TestGetSource_isUnavailableDuringUpgrade(t *testing.T) {
 	l := fsmtest.New(t, state.Identity{Region: "us", Cluster: "one"}, command.SeventhLevel)
 	if _, err := New(l).getSource(t.Context(), api.Call{}, api.None{}); directory.KindOf(err) != directory.KindUnavailable {
-		t.Errorf("beside older nodes: %v", err)
+		t.Errorf("during the upgrade: %v", err)
 	}
 	l.MustApply("", &command.RaiseLevel{Level: command.EighthLevel})
 	if source, err := New(l).getSource(t.Context(), api.Call{}, api.None{}); err != nil || source.Region != "us" || source.Cluster != "one" || source.Gone {

@@ -18,7 +18,7 @@ func (p *Part) findByAddress(a *personRow) (*directory.User, error) {
 		// A user name that is not an email address identifies a user only within the identity provider.
 		provisioned := a.SCIMID != "" && (user.Source == directory.SourceSCIM || user.Email() == "")
 		if !provisioned && directory.EmailDomain(a.UserNameKey) == "" && !slices.Contains(user.Emails, a.email()) {
-			return nil, rejectf("somebody here has this user name, and a name does not identify a person: if they are the same, give them the row's id as reference id")
+			return nil, rejectf("an existing user has this user name, but a name alone does not identify a user; if it is the same user, set their reference ID to the row's ID")
 		}
 		return user, nil
 	}
@@ -31,11 +31,11 @@ func (p *Part) findByAddress(a *personRow) (*directory.User, error) {
 	})
 	switch {
 	case len(users) > 1:
-		return nil, rejectf("several people here have this address")
+		return nil, rejectf("several existing users have this email address")
 	case len(users) == 1:
 		return users[0], nil
 	case a.SCIMID == "" && p.deleted[a.email()]:
-		return nil, rejectf("somebody with this address was deleted here")
+		return nil, rejectf("a user with this email address was deleted from this organization")
 	}
 	return nil, nil
 }
@@ -46,9 +46,9 @@ func (p *Part) checkEmailMatch(user *directory.User, a *personRow) error {
 	case user.EmailUnverified && p.isRepeatedRow(user, a):
 		return nil
 	case a.isUnverified():
-		return rejectf("the address is unverified, and somebody here has it; " + trustHint)
+		return rejectf("the email address is unverified and belongs to an existing user; " + trustHint)
 	case user.EmailUnverified && !p.needsHandover(user, a):
-		return rejectf("somebody here was imported with this address as unverified, and may be another person: erase them, or change their address")
+		return rejectf("an existing user was imported with this email address as unverified and may be a different person; erase that user or change their address")
 	}
 	return nil
 }
@@ -72,7 +72,7 @@ func (p *Part) checkNotDeprovisioned(a *personRow) error {
 			continue
 		}
 		if p.deprovisioned[name] {
-			return rejectf("the identity provider deleted somebody with this name or address: let it create the person again")
+			return rejectf("the identity provider deleted a user with this name or email address; provision the user again from the identity provider")
 		}
 		users := slices.Collect(o.UsersByEmail(name))
 		if user, ok := o.UserByName(name); ok {
@@ -83,7 +83,7 @@ func (p *Part) checkNotDeprovisioned(a *personRow) error {
 			// same address.
 			_, imported := o.Imported(user.ID)
 			if user.Source == directory.SourceSCIM && !user.Active && (!imported || user.Modified != user.Created) {
-				return rejectf("the identity provider deactivated %s, who has this address: activate them there", user.UserName)
+				return rejectf("the identity provider deactivated %s, who has the same email address; reactivate the user there", user.UserName)
 			}
 		}
 	}

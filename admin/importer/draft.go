@@ -88,7 +88,7 @@ func (d *Draft) Commit(ctx context.Context, target ledger.Ledger, actor string) 
 		result, err := target.ProposeCommand(ctx, command.Command{Organization: d.organization, Actor: actor, Payload: &command.Import{Steps: steps}})
 		switch kind := directory.KindOf(err); {
 		case kind == directory.KindConflict, kind == directory.KindNotFound, err == nil && result.Version < uint64(len(steps)):
-			return directory.Errorf(directory.KindStale, "", "the organization has changed meanwhile")
+			return directory.Errorf(directory.KindStale, "", "the organization was modified during the import")
 		case err != nil:
 			return err
 		}

@@ -23,11 +23,11 @@ func (p *Part) handOver(user *directory.User, a *personRow) (*directory.User, er
 	switch {
 	case !p.needsHandover(user, a):
 	case user.Source == directory.SourceRoot:
-		return nil, rejectf("this is the root user, whom SCIM never sees")
+		return nil, rejectf("the root user cannot be managed through SCIM")
 	case a.UserName == "":
-		return nil, rejectf("the person has no user name")
+		return nil, rejectf("the user has no user name")
 	case a.isUnverified() && user.EmailUnverified:
-		return nil, rejectf("the address is unverified, and would count as verified once the identity provider manages the person; " + trustHint)
+		return nil, rejectf("the email address is unverified, but would be treated as verified once the identity provider manages the user; " + trustHint)
 	default:
 		fields, err := p.fieldsAfterHandover(user, a)
 		if err == nil {

@@ -15,7 +15,7 @@ func FindOrganization(view *state.View, in *api.ImportOrganization) (found *dire
 			return found, "reference_id", nil
 		}
 		if others := matchingOrganizations(view, in, true); len(others) > 0 {
-			return nil, "", rejectf("the id is that of organization %s, and %q is organization %s: correct one of them", found.Slug, in.KnownAs, others[0].Slug)
+			return nil, "", rejectf("the ID belongs to organization %s, but %q refers to organization %s; correct one of them", found.Slug, in.KnownAs, others[0].Slug)
 		}
 		return found, "reference_id", nil
 	}
@@ -25,7 +25,7 @@ func FindOrganization(view *state.View, in *api.ImportOrganization) (found *dire
 	case 1:
 		return all[0], matchingField(all[0], in), nil
 	default:
-		return nil, "", rejectf("%q may mean %s or %s: name the organization by its id", in.KnownAs, all[0].Slug, all[1].Slug)
+		return nil, "", rejectf("%q matches both %s and %s; specify the organization by its ID", in.KnownAs, all[0].Slug, all[1].Slug)
 	}
 }
 
@@ -45,7 +45,7 @@ func checkNotMoved(view *state.View, in *api.ImportOrganization) error {
 	if move == nil {
 		return nil
 	}
-	return rejectf("organization %s has moved to %s, cluster %s: import it there", move.Slug, move.Other.Region.URL, move.Other.ID)
+	return rejectf("organization %s has moved to %s, cluster %s; run the import there", move.Slug, move.Other.Region.URL, move.Other.ID)
 }
 
 // matchingOrganizations returns the organizations that match in.KnownAs. Organizations that have a reference ID are

@@ -84,7 +84,7 @@ func (p *Part) apply(step command.Payload) error {
 // imported without the step.
 func (p *Part) applyOptional(step command.Payload, row *api.ImportOutcome, description string) {
 	if refusal, refused := errors.AsType[*directory.Error](p.apply(step)); refused {
-		addNote(row, "without %s: %s", description, refusal.Detail)
+		addNote(row, "skipped %s: %s", description, refusal.Detail)
 	}
 }
 
@@ -94,7 +94,7 @@ func (p *Part) setReferenceID(kind directory.ReferenceKind, id, value string) er
 	case value == "" || current == value:
 		return nil
 	case current != "":
-		return rejectf("a %s of this name is here with another reference id, %q", kind, current)
+		return rejectf("a %s with this name already exists with a different reference ID, %q", kind, current)
 	}
 	return p.apply(&command.PutReferences{References: []directory.Reference{{Kind: kind, ID: id, Value: value}}, OnlyFirst: true})
 }
@@ -106,7 +106,7 @@ func (p *Part) setSCIMID(id directory.ResourceID, scimID string) error {
 	case current == scimID:
 		return nil
 	case current != string(id):
-		return rejectf("it is here with another SCIM id, %q", current)
+		return rejectf("the user or group already exists with a different SCIM ID, %q", current)
 	case p.provisioning:
 		return provisioningStartedError()
 	}
@@ -114,7 +114,7 @@ func (p *Part) setSCIMID(id directory.ResourceID, scimID string) error {
 }
 
 func provisioningStartedError() error {
-	return rejectf("the identity provider calls here already, and may have deleted it; to import it all the same, revoke the SCIM token, and create a new one afterwards")
+	return rejectf("the identity provider has already started provisioning and may have deleted this user or group; to import it anyway, revoke the SCIM token and create a new one after the import")
 }
 
 func rejectf(format string, args ...any) error {
@@ -127,6 +127,6 @@ func addNote(row *api.ImportOutcome, format string, args ...any) {
 
 func noteIgnoredAttributes(row *api.ImportOutcome, attributes []string) {
 	if len(attributes) > 0 {
-		addNote(row, "without attributes that no schema of the organization has: %s", strings.Join(attributes, ", "))
+		addNote(row, "skipped attributes that are not in the organization's schemas: %s", strings.Join(attributes, ", "))
 	}
 }

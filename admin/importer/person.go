@@ -78,14 +78,13 @@ func (p *Part) findUser(a *personRow) (*directory.User, error) {
 			return user, p.checkSameUser(user, a)
 		}
 		if o.IDInUse(id) || p.Draft.view.IsErased(p.Organization, id) {
-			return nil, rejectf("the person was deleted here")
+			return nil, rejectf("the user was deleted from this organization")
 		}
 	}
 	// Check this before matching by email address, so that a new owner of the address does not get the erased person's
 	// roles.
 	if p.Draft.view.IsErasedIdentity(p.Organization, a.ReferenceID, a.SCIMID, append([]string{a.UserNameKey}, a.Emails[:min(1, len(a.Emails))]...)...) {
-		return nil, rejectf("somebody with this id or address was deleted here, and erased; if this is another person, invite them, " +
-			"and give them the row's id as reference id")
+		return nil, rejectf("a user with this ID or email address was erased; if this is a different person, invite them and set their reference ID to the row's ID")
 	}
 	user, err := p.findByAddress(a)
 	if err != nil {
@@ -109,7 +108,7 @@ func (p *Part) checkSameUser(user *directory.User, a *personRow) error {
 		}
 	}
 	if taken && other.ID != user.ID && !slices.Contains(user.Emails, a.UserNameKey) {
-		return rejectf("the id is that of %s, and the address or user name is somebody else's", user.UserName)
+		return rejectf("the ID belongs to %s, but the email address or user name belongs to another user", user.UserName)
 	}
 	return nil
 }
@@ -146,17 +145,17 @@ func (p *Part) createUser(a *personRow) (*directory.User, error) {
 	cmd := &command.CreateUser{ID: p.newUserID(a), Source: directory.SourceInvited, UserFields: a.UserFields, EmailUnverified: a.isUnverified()}
 	switch {
 	case a.UserName == "":
-		return nil, rejectf("the person has no e-mail address, and nobody with this id is here")
+		return nil, rejectf("the row has no email address, and no existing user has this ID")
 	case a.isUnverified() && p.Draft.view.Level() < command.TenthLevel:
-		return nil, rejectf("the address is unverified, which the region can record once all of its nodes run this release: import again then")
+		return nil, rejectf("the email address is unverified, which the region cannot record until all nodes run this release; import again after the upgrade")
 	case a.SCIMID != "":
 		cmd.Source = directory.SourceSCIM
 	case o.Record().AccountKind(a.UserNameKey) != directory.AccountNone:
-		return nil, rejectf("this is the root user's address, or a break-glass address")
+		return nil, rejectf("the email address is the root user's address or a break-glass address")
 	case a.ProviderOnly && len(a.Accounts) > 0, a.ProviderPending: // even if the connection does not exist yet
 		cmd.Source = directory.SourceJIT
 	case directory.EmailDomain(a.UserName) == "" || !slices.Equal(a.Emails, []string{a.UserNameKey}):
-		return nil, rejectf("the person could not sign in: their user name must be their one e-mail address")
+		return nil, rejectf("the user would not be able to sign in: the user name must equal their only email address")
 	}
 	err := p.apply(cmd)
 	user, _ := p.currentOrg().User(cmd.ID)
@@ -166,25 +165,25 @@ func (p *Part) createUser(a *personRow) (*directory.User, error) {
 // noteDifferences adds a note for each difference between the user and the row that affects access.
 func noteDifferences(user *directory.User, a *personRow, row *api.ImportOutcome) {
 	if a.ID != "" && a.ID != string(user.ID) {
-		addNote(row, "applications get a new sub: the id is no UUID, another organization has it, or the person was here before")
+		addNote(row, "applications will see a new sub: the ID is not a UUID, another organization uses it, or the user already existed")
 	}
 	switch {
 	case a.UserName == "" || user.Active == a.Active:
 	case user.Active && user.Source == directory.SourceSCIM:
-		addNote(row, "the person is active here, and stays so: to end their access, deactivate them again at the identity provider")
+		addNote(row, "the user is active here, and stays so; to end their access, deactivate them again at the identity provider")
 	case user.Active:
-		addNote(row, "the person is active here, and stays so: to end their access, run domicile user update --active false")
+		addNote(row, "the user is active here, and stays so; to end their access, run domicile user update --active false")
 	default:
-		addNote(row, "the person is inactive here, and stays so")
+		addNote(row, "the existing user is inactive and was not reactivated")
 	}
 	if a.isUnverified() && user.EmailUnverified && user.Email() != "" {
-		addNote(row, "the address is unverified, and does not count as verified here; "+trustHint)
+		addNote(row, "the email address is unverified in the source and remains unverified; "+trustHint)
 	}
 	if user.Source == directory.SourceInvited && (a.ProviderOnly && len(a.Accounts) > 0 || a.ProviderPending) {
-		addNote(row, "the person was here before, and can still sign in with a code by email: to prevent that, require single sign-on")
+		addNote(row, "the user already existed and can still sign in with a code by email; to prevent that, require single sign-on")
 	}
 	if len(a.Emails) > 0 && !slices.Contains(user.Emails, a.Emails[0]) {
-		addNote(row, "the person has another address here, and keeps it")
+		addNote(row, "the existing user has a different email address, which was not changed")
 	}
 }
 
@@ -228,15 +227,15 @@ func (p *Part) linkAccounts(user *directory.User, a *personRow, row *api.ImportO
 	for _, account := range a.Accounts {
 		switch connection, ok := FindConnection(p.currentOrg(), account.Issuer, account.ClientID); {
 		case account.Subject == "" || len(account.Subject) > maxSubject:
-			addNote(row, "without a linked account: its subject must have 1 to %d characters", maxSubject)
+			addNote(row, "skipped a linked account: its subject must be 1 to %d characters long", maxSubject)
 		case a.isUnverified() && !user.EmailUnverified && p.isLinked(user, account):
-			addNote(row, "an account with an unverified address is linked to %s: if it is not theirs, run domicile link delete", user.UserName)
+			addNote(row, "an account with an unverified address is linked to %s; if it is not theirs, run domicile link delete", user.UserName)
 		case a.isUnverified() && !user.EmailUnverified: // This also prevents a repeated import from undoing a handover.
-			addNote(row, "without a linked account: its address is unverified, and the person here may be somebody else; "+trustHint)
+			addNote(row, "skipped a linked account: its email address is unverified, and the existing user may be a different person; "+trustHint)
 		case ok:
 			p.applyOptional(&command.PutLink{Connection: connection.ID, Subject: account.Subject, User: user.ID, Unverified: a.isUnverified()}, row, "a linked account")
 		case !p.dryRun:
-			addNote(row, "without a linked account: the organization has no such connection")
+			addNote(row, "skipped a linked account: its connection does not exist in the organization")
 		}
 	}
 }

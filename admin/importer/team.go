@@ -38,7 +38,7 @@ func (p *Part) importTeam(in *api.ImportTeam, row *api.ImportOutcome) (team, err
 			err = p.setReferenceID(directory.ReferenceTeam, row.ID, in.ReferenceID)
 		}
 	case in.ReferenceID != "":
-		addNote(row, "without its reference id: by the organization's rules the group makes no team")
+		addNote(row, "skipped the reference ID: the organization's group mappings do not create a team for this group")
 	}
 	if err != nil {
 		return team{}, err
@@ -65,8 +65,7 @@ func (p *Part) noteDuplicateName(id directory.TeamID, row *api.ImportOutcome) bo
 	}
 	duplicate := hasGroupTeam && manualTeam != ""
 	if duplicate {
-		addNote(row, "two teams have this name, and whom the identity provider removes from its group stays in the other one: "+
-			"run domicile team delete %s %s, then import your table and the SCIM lists in one run", p.currentOrg().Record().Slug, manualTeam)
+		addNote(row, "two teams have this name, so users that the identity provider removes from its group remain in the other team; run domicile team delete %s %s, then import your table and the SCIM lists together", p.currentOrg().Record().Slug, manualTeam)
 	}
 	return duplicate
 }
@@ -86,25 +85,25 @@ func (p *Part) findOrCreateTeam(in *api.ImportTeam, fields *command.GroupFields,
 	if id, known := o.ByReferenceID(directory.ReferenceTeam, in.ReferenceID); known {
 		existing, ok := access.FindTeam(o, directory.TeamID(id))
 		if !ok {
-			return team{}, rejectf("the team was deleted here")
+			return team{}, rejectf("the team was deleted from this organization")
 		}
 		for other := range access.Teams(o, fields.DisplayNameKey) {
 			if other.Key == fields.DisplayNameKey && other.Key != existing.Key {
-				return team{}, rejectf("the id is that of team %q, and the name is another team's", existing.Name)
+				return team{}, rejectf("the ID belongs to team %q, but the name belongs to another team", existing.Name)
 			}
 			break
 		}
 		return existingTeam(existing), nil
 	}
 	if fields.DisplayName == "" {
-		return team{}, rejectf("the team has no name, and none with its id is here")
+		return team{}, rejectf("the team has no name, and no existing team has its ID")
 	}
 	for other := range access.Teams(o, fields.DisplayNameKey) {
 		if other.Key != fields.DisplayNameKey {
 			break
 		}
 		if other.HasDuplicateName {
-			return team{}, rejectf("several teams here have this name")
+			return team{}, rejectf("several existing teams have this name")
 		}
 		return existingTeam(other), nil
 	}
@@ -127,7 +126,7 @@ func (p *Part) findOrCreateGroup(in *api.ImportTeam, fields *command.GroupFields
 	}
 	if !known {
 		if fields.DisplayName == "" {
-			return team{}, rejectf("the group has no name, and none with its SCIM id is here")
+			return team{}, rejectf("the group has no name, and no existing group has its SCIM ID")
 		}
 		id, row.Outcome = directory.ResourceID(p.NewID()), api.ImportCreated
 		if err := p.apply(&command.CreateGroup{ID: id, Source: directory.SourceSCIM, GroupFields: *fields}); err != nil {
@@ -142,7 +141,7 @@ func (p *Part) findOrCreateGroup(in *api.ImportTeam, fields *command.GroupFields
 // false.
 func (p *Part) resolveTeam(membership api.ImportPlace, row *api.ImportOutcome) (team, bool) {
 	if membership.Team < 0 || membership.Team >= len(p.teams) || p.teams[membership.Team] == (team{}) {
-		addNote(row, "without a membership: its team did not come")
+		addNote(row, "skipped a membership: its team was not imported")
 		return team{}, false
 	}
 	return p.teams[membership.Team], true
@@ -164,7 +163,7 @@ func (p *Part) addMember(group, member directory.ResourceID, row *api.ImportOutc
 	switch {
 	case o.IsMember(groupNumber, memberNumber):
 	case p.provisioning:
-		addNote(row, "without a membership: the identity provider calls here already, and decides who is in its groups")
+		addNote(row, "skipped a membership: the identity provider has already started provisioning and controls the members of its groups")
 	default:
 		p.applyOptional(&command.UpdateGroup{ID: group, Mode: command.MembersDelta, Add: []directory.ResourceID{member}}, row, "a membership")
 	}

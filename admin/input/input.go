@@ -46,9 +46,9 @@ func NormalizeNote(note string) string {
 func ValidateNote(note string, required bool) error {
 	switch {
 	case len(note) > directory.MaxNote:
-		return directory.Errorf(directory.KindInvalid, "note", "a note has at most %d bytes", directory.MaxNote)
+		return directory.Errorf(directory.KindInvalid, "note", "the note must be at most %d bytes", directory.MaxNote)
 	case required && note == "":
-		return directory.Errorf(directory.KindInvalid, "note", "say in a note what has to change")
+		return directory.Errorf(directory.KindInvalid, "note", "a note that explains what must change is required")
 	}
 	return directory.ValidateText("note", strings.NewReplacer("\n", " ", "\t", " ").Replace(note))
 }
@@ -57,7 +57,7 @@ func ValidateNote(note string, required bool) error {
 func NotInPlan(field, feature, plan string) error {
 	if plan == "" {
 		return directory.Errorf(directory.KindForbidden, field,
-			"the organization has no plan, and the region's settings name no default plan: it may not use %s", feature)
+			"the organization cannot use %s because it has no plan and the region has no default plan", feature)
 	}
 	return directory.Errorf(directory.KindForbidden, field, "the plan %q does not include %s", plan, feature)
 }

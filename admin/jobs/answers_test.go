@@ -23,7 +23,7 @@ func TestEmails_reportStoppedWebhook(t *testing.T) {
 			Seq: 7, Organization: organization, Kind: directory.MessageWebhook, Subject: "hook-1", Detail: directory.DetailGone,
 		})
 		if len(emails) != 1 || emails[0].To != want.to || !strings.HasSuffix(emails[0].Button.URL, want.link) || !strings.Contains(emails[0].String(), "410") {
-			t.Errorf("of %q: %+v", organization, emails)
+			t.Errorf("emails for organization %q: %+v", organization, emails)
 		}
 	}
 }
@@ -59,6 +59,6 @@ func TestOutbox_retriesUntilMailQuotaResets(t *testing.T) {
 	}
 	w.checkRecipients("the next day", "ana@acme.example", "ana@acme.example", "rosa@acme.example", "rosa@acme.example")
 	if w.pendingMessages() != 0 {
-		t.Errorf("%d messages wait", w.pendingMessages())
+		t.Errorf("%d messages are still pending", w.pendingMessages())
 	}
 }

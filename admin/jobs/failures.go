@@ -51,7 +51,7 @@ func (f *failureNotifier) run(ctx context.Context) error {
 	}
 	view, err := f.Viewer.View(ctx, state.Confirmed()) // must include the emails that earlier leaders recorded
 	if err != nil {
-		return fmt.Errorf("look for failures to tell of: %w", err)
+		return fmt.Errorf("check for unreported sync failures: %w", err)
 	}
 	var group errgroup.Group // one email can take ten minutes and must not delay the others
 	group.SetLimit(queueWorkers)
@@ -134,7 +134,7 @@ func (f *failureNotifier) notify(ctx context.Context, o *state.Organization, p *
 		f.updateServerBackoff(serverFailed)
 		switch {
 		case serverFailed:
-			return fmt.Errorf("tell owners of failures: %w", err)
+			return fmt.Errorf("notify owners of sync failures: %w", err)
 		case errors.Is(err, mail.ErrDeferred):
 			f.scheduleRetry(ctx, org, p, minServerBackoff, maxServerBackoff, err)
 			return nil
@@ -150,7 +150,7 @@ func (f *failureNotifier) notify(ctx context.Context, o *state.Organization, p *
 		p.done = true
 		return nil
 	case directory.KindUnavailable, directory.KindExpired:
-		return fmt.Errorf("note that owners were told of failures: %w", err)
+		return fmt.Errorf("record sync failure notification: %w", err)
 	}
 	f.scheduleRetry(ctx, org, p, minEmailInterval, maxRejectedBackoff, err)
 	return nil
@@ -159,6 +159,6 @@ func (f *failureNotifier) notify(ctx context.Context, o *state.Organization, p *
 // scheduleRetry schedules another attempt for an organization with exponential backoff, and logs the error.
 func (f *failureNotifier) scheduleRetry(ctx context.Context, org directory.OrganizationID, p *pendingReport, minDelay, maxDelay time.Duration, err error) {
 	p.increase(f.Now(), minDelay, maxDelay)
-	f.Logger.LogAttrs(ctx, slog.LevelWarn, "owners could not be told of failures",
+	f.Logger.LogAttrs(ctx, slog.LevelWarn, "failed to notify owners of sync failures",
 		slog.String("organization", string(org)), slog.Any("error", err), slog.Duration("again_in", p.wait))
 }

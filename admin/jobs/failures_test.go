@@ -30,7 +30,7 @@ func (w *testEnv) checkRecipients(when string, want ...string) {
 	}
 	slices.Sort(to)
 	if !slices.Equal(to, want) {
-		w.Errorf("%s: mails went to %v, want %v", when, to, want)
+		w.Errorf("%s: emails were sent to %v, want %v", when, to, want)
 	}
 }
 
@@ -54,7 +54,7 @@ func TestFailureNotifier_batchesAndSendsAtMostHourly(t *testing.T) {
 	w.runNotifier(f)
 	w.checkRecipients("after a minute", "rosa@acme.example")
 	if text := w.sink.Messages()[0].Body; !strings.Contains(text, "first") || !strings.Contains(text, "second") {
-		t.Errorf("the mail says\n%s", text)
+		t.Errorf("unexpected email body:\n%s", text)
 	}
 	if c := w.syncCounts("acme"); c.Notified != 2 {
 		t.Errorf("counts are %+v, want 2 notified", c)
@@ -71,16 +71,16 @@ func TestFailureNotifier_batchesAndSendsAtMostHourly(t *testing.T) {
 	w.runNotifier(f)
 	w.checkRecipients("after an hour", "bo@beta.example", "rosa@acme.example", "rosa@acme.example")
 	if text := w.sink.Messages()[2].Body; strings.Contains(text, "second") || !strings.Contains(text, "third") {
-		t.Errorf("the second mail says\n%s", text)
+		t.Errorf("unexpected body of the second email:\n%s", text)
 	}
 	if sent := counterValue(t, f.Metrics.emails.WithLabelValues(kindSyncFailures, outcomeSent)); sent != 3 {
-		t.Errorf("%v mails counted as sent, want 3", sent)
+		t.Errorf("%v emails counted as sent, want 3", sent)
 	}
 	w.Advance(3 * time.Hour)
 	w.runNotifier(f)
 	w.checkRecipients("with nothing new", "bo@beta.example", "rosa@acme.example", "rosa@acme.example")
 	if len(f.pending) != 0 {
-		t.Errorf("%d organizations are remembered with nothing to tell of", len(f.pending))
+		t.Errorf("%d organizations are still tracked with nothing to report", len(f.pending))
 	}
 }
 
@@ -97,7 +97,7 @@ func TestFailureNotifier_newLeaderResendsWithSameMessageID(t *testing.T) {
 	w.BeforeApply(failUnavailable)
 	for range 3 {
 		if err := old.run(t.Context()); directory.KindOf(err) != directory.KindUnavailable {
-			t.Errorf("without a ledger the job says %v", err)
+			t.Errorf("with the ledger unavailable, run returned %v", err)
 		}
 	}
 	w.checkRecipients("without a ledger", "rosa@acme.example")
@@ -108,7 +108,7 @@ func TestFailureNotifier_newLeaderResendsWithSameMessageID(t *testing.T) {
 	w.checkRecipients("by the next leader", "rosa@acme.example", "rosa@acme.example")
 	emails := w.sink.Messages()
 	if a, b := emails[0].Header.Get("Message-Id"), emails[1].Header.Get("Message-Id"); a == "" || a != b {
-		t.Errorf("Message-IDs are %q and %q, want one", a, b)
+		t.Errorf("Message-IDs are %q and %q, want them to be equal", a, b)
 	}
 	w.runNotifier(old)
 	w.Advance(2 * time.Hour)
@@ -130,7 +130,7 @@ func TestFailureNotifier_recordsLateWithoutResending(t *testing.T) {
 	w.BeforeApply(nil)
 	w.addFailures("acme", directory.SyncRow{})
 	w.runNotifier(f)
-	w.checkRecipients("after the mark", "rosa@acme.example")
+	w.checkRecipients("after recording the notification", "rosa@acme.example")
 	if c := w.syncCounts("acme"); c.Failures != 2 || c.Notified != 1 {
 		t.Errorf("counts are %+v, want 1 of 2 notified", c)
 	}
@@ -163,7 +163,7 @@ func TestFailureNotifier_backsOffWhileMailServerIsDown(t *testing.T) {
 	w.runNotifier(f)
 	w.checkRecipients("when the server is back", "bo@beta.example", "rosa@acme.example")
 	if f.wait != 0 {
-		t.Errorf("the pause is %v after a success", f.wait)
+		t.Errorf("backoff is %v after a success, want 0", f.wait)
 	}
 }
 
@@ -187,7 +187,7 @@ func TestFailureNotifier_retriesRejectedAddressWithBackoff(t *testing.T) {
 	w.runNotifier(f)
 	w.Advance(time.Minute)
 	w.runNotifier(f)
-	w.checkRecipients("beside a refused address", "bo@beta.example")
+	w.checkRecipients("with one rejected address", "bo@beta.example")
 	for range 72 * 6 { // three days in steps of ten minutes
 		w.Advance(10 * time.Minute)
 		w.runNotifier(f)
@@ -201,7 +201,7 @@ func TestFailureNotifier_retriesRejectedAddressWithBackoff(t *testing.T) {
 	w.MustApply("acme", &command.DeleteOrganization{})
 	w.runNotifier(f)
 	if len(f.pending) != 0 {
-		t.Error("an organization that is gone is remembered")
+		t.Error("a deleted organization is still tracked")
 	}
 }
 
@@ -215,7 +215,7 @@ func TestFailureNotifier_stopsAfterLosingLeadership(t *testing.T) {
 	w.Advance(time.Minute)
 	w.isLeader.Store(false)
 	w.runNotifier(f)
-	w.checkRecipients("without the lead")
+	w.checkRecipients("after losing leadership")
 }
 
 func TestFailureEmail_listsNewestFailures(t *testing.T) {
@@ -232,7 +232,7 @@ func TestFailureEmail_listsNewestFailures(t *testing.T) {
 	o, _ := w.FSM.View().Organization("acme")
 	l := w.composer().failureEmail(o)
 	if l.To != "rosa@acme.example" || l.Subject != "Directory sync of The acme: 14 requests failed" || l.ID != "sync-failures.acme.14" {
-		t.Errorf("the letter is %+v", l)
+		t.Errorf("unexpected email: %+v", l)
 	}
 	for _, want := range []string{
 		"14 changes by your identity provider were refused", "The latest 10:",

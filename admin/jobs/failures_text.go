@@ -27,7 +27,7 @@ func (t composer) failureEmail(o *state.Organization) mail.Message {
 			t.Text("%d changes by your identity provider were refused. People and groups here may be out of date.", int(unreported)),
 		},
 		Button: mail.Button{Title: t.Text(directorySyncPage.title), URL: pageOrigin(t.region) + strings.Replace(directorySyncPage.path, "{slug}", org.Slug, 1)},
-		After:  []string{t.Text("We send at most one mail per hour about this.")},
+		After:  []string{t.Text("We send at most one email per hour about this.")},
 		Why:    strings.Replace(t.Text(reasonOwner), "{organization}", org.Name, 1),
 	}
 	if len(active) > 0 {
@@ -109,7 +109,7 @@ type advice struct {
 
 // adviceTable is searched in order, and the first match is used.
 var adviceTable = [...]advice{
-	{409, "", "Somebody else in this organization has the same name. Check for duplicates in the identity provider. If the person was invited here, hand them over to the identity provider."},
+	{409, "", "Another user or group in this organization has the same name. Check for duplicates in the identity provider. If the person was invited here, hand them over to the identity provider."},
 	{400, "uniqueness", "Another resource has the same value. Check for duplicates in the identity provider."},
 	{400, "invalidValue", "Correct the value of the person or group in the identity provider, or the attribute mapping."},
 	{400, "invalidPath", "The attribute mapping contains an unknown attribute. Remove or correct it in the identity provider."},
@@ -118,7 +118,7 @@ var adviceTable = [...]advice{
 	{400, "invalidFilter", "The identity provider searches by an attribute that does not support it. Match people by userName or externalId."},
 	{400, "tooMany", "The identity provider requests too many results at once. Configure it to search for people individually."},
 	{403, "", "This connection does not have the required permission. Contact the operator of the service."},
-	{404, "", "The identity provider tried to change somebody who no longer exists here. Restart the full sync there."},
+	{404, "", "The identity provider tried to change a user or group that no longer exists here. Restart the full sync in the identity provider."},
 	{412, "", "The same resource was changed at the same time. Most identity providers retry automatically."},
 	{413, "", "The request was too large. Split the group, or configure the identity provider to send its members in smaller batches."},
 	{501, "", "The identity provider uses a feature that is not supported. Disable it there."},
@@ -130,7 +130,7 @@ const serverErrorAdvice = "This is an error on our side. Identity providers retr
 
 func adviceFor(row *directory.SyncRow) string {
 	if row.IsRootAddressConflict() {
-		return "Give the root account a shared address, then send the person again."
+		return "Change the root user’s address to a shared address, then provision the person again."
 	}
 	for _, a := range adviceTable {
 		if a.status == row.Status && (a.scimType == "" || a.scimType == row.ScimType) {

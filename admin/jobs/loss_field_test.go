@@ -38,6 +38,6 @@ func TestEmails_lossNamesRenamedGroupAsCause(t *testing.T) {
 		}
 	}
 	if count != 1 {
-		t.Errorf("%d mails about one loss", count)
+		t.Errorf("got %d loss messages, want 1", count)
 	}
 }

@@ -24,7 +24,7 @@ func (w *testEnv) render(m *directory.Message) (to []string, subject, text strin
 	w.Helper()
 	for _, l := range w.composer("review@saas.example", "desk@saas.example").emails(w.FSM.View(), m) {
 		if subject != "" && l.Subject != subject {
-			w.Errorf("two people read two mails: %s, %s", subject, l.Subject)
+			w.Errorf("recipients got different subjects: %s, %s", subject, l.Subject)
 		}
 		to, subject = append(to, l.To), l.Subject
 		if l.To == "rosa@acme.example" || strings.HasSuffix(l.To, "@saas.example") {
@@ -104,10 +104,10 @@ func TestEmails_haveExpectedRecipientsAndContent(t *testing.T) {
 			}
 		}
 		if strings.ContainsAny(subject+text, "{}") || subject == "" {
-			t.Errorf("%s %s has holes: %s\n%s", kindName(e), tc.detail, subject, text)
+			t.Errorf("%s %s has unfilled placeholders or no subject: %s\n%s", kindName(e), tc.detail, subject, text)
 		}
 		if strings.Contains(text, "Note from the reviewer") != (tc.detail == "changes_requested") {
-			t.Errorf("%s %s: somebody else's note:\n%s", kindName(e), tc.detail, text)
+			t.Errorf("%s %s: reviewer's note is missing or unexpected:\n%s", kindName(e), tc.detail, text)
 		}
 	}
 }
@@ -123,7 +123,7 @@ func TestEmails_includeDirectorySyncNoteOnlyForItsStep(t *testing.T) {
 	for at, want := range map[directory.Time]bool{since: true, since - 1: false} {
 		_, _, text := w.render(&directory.Message{At: at, Kind: directory.MessageDirectorySync, Organization: "acme", Detail: directory.DetailReturned})
 		if strings.Contains(text, "Note from the reviewer: Sign the contract.\n") != want {
-			t.Errorf("about the last step: %t\n%s", want, text)
+			t.Errorf("want note: %t; got:\n%s", want, text)
 		}
 	}
 }
@@ -134,11 +134,11 @@ func TestEmails_addressChangeNotifiesOnlyPreviousAddress(t *testing.T) {
 	w.createOrganization("acme", "rosa@acme.example")
 	emails := w.composer().emails(w.FSM.View(), &directory.Message{Seq: 7, Kind: directory.MessageUserEmailChanged, Organization: "acme", Subject: "ann@else.example"})
 	if len(emails) != 1 || emails[0].To != "ann@else.example" {
-		t.Fatalf("letters %+v", emails)
+		t.Fatalf("unexpected emails: %+v", emails)
 	}
 	for _, want := range []string{"no longer sign in with ann@else.example", "tell the owner of The acme", "used to sign in to The acme"} {
 		if text := emails[0].String() + emails[0].Why; !strings.Contains(text, want) {
-			t.Errorf("the mail lacks %q:\n%s", want, text)
+			t.Errorf("the email does not contain %q:\n%s", want, text)
 		}
 	}
 }
@@ -165,11 +165,11 @@ func TestEmails_referOtherRecipientsToOwner(t *testing.T) {
 		e := &directory.Message{Seq: 7, Kind: tc.kind, Organization: "acme", Subject: tc.subject, Detail: tc.detail}
 		emails := w.composer().emails(w.FSM.View(), e)
 		if len(emails) != len(tc.want) {
-			t.Errorf("%s: %d letters", kindName(e), len(emails))
+			t.Errorf("%s: got %d emails", kindName(e), len(emails))
 		}
 		for _, l := range emails {
 			if l.Button.URL != tc.want[l.To] {
-				t.Errorf("%s to %s leads to %q", kindName(e), l.To, l.Button.URL)
+				t.Errorf("%s to %s links to %q", kindName(e), l.To, l.Button.URL)
 			}
 			if isOwner := l.To == "rosa@acme.example"; isOwner == strings.Contains(l.String(), "tell the owner") || strings.ContainsAny(l.String()+l.Why, "{}") {
 				t.Errorf("%s to %s:\n%s", kindName(e), l.To, l.String())
@@ -206,7 +206,7 @@ func TestEmails_actorGetsConfirmationOrNothing(t *testing.T) {
 		}
 		emails := w.composer().emails(w.FSM.View(), last)
 		if len(emails) != len(tc.want) {
-			t.Errorf("%d: %d letters about %s", i, len(emails), kindName(last))
+			t.Errorf("%d: got %d emails about %s", i, len(emails), kindName(last))
 			continue
 		}
 		for j, l := range emails {
@@ -243,7 +243,7 @@ func TestEmails_goToOwnerRoleWithoutRootUser(t *testing.T) {
 	w.MustApply("acme", &command.ChangeGrants{Put: []command.Grant{{User: "ann", Role: directory.RoleOwner}}})
 	to, _, _ := w.render(&directory.Message{Kind: directory.MessageDomain, Organization: "acme", Subject: "acme.example", Detail: "lost"})
 	if !slices.Equal(to, []string{"ann@acme.example"}) {
-		t.Errorf("told are %v", to)
+		t.Errorf("recipients are %v", to)
 	}
 }
 
@@ -273,18 +273,18 @@ func TestNotices_coverAllKindsAndStates(t *testing.T) {
 	}
 	for state := directory.ConnectionRequestState(0); state.Valid(); state++ {
 		if !has(directory.MessageConnectionRequest, state.String()) {
-			t.Errorf("nobody is told that a request is %s", state)
+			t.Errorf("no notice for request state %s", state)
 		}
 	}
 	names := make(map[string]bool)
 	for kind := directory.MessageConnectionRequest; kind <= directory.MessageDirectorySync; kind++ {
 		names[kindName(&directory.Message{Kind: kind})] = true
 		if kind != directory.MessageLogout && kind != directory.MessageSetup && kind != directory.MessageRootEmailChanged && !has(kind, directory.DomainLost.String()) && kind != directory.MessageConnectionRequest && kind != directory.MessageDirectorySync {
-			t.Errorf("nobody is told of kind %d", kind)
+			t.Errorf("no notice for message kind %d", kind)
 		}
 	}
 	if len(names) != 12 || names["unknown"] || kindName(&directory.Message{Kind: 200}) != "unknown" {
-		t.Errorf("kinds are called %v", names)
+		t.Errorf("kind names are %v", names)
 	}
 }
 
@@ -302,7 +302,7 @@ func TestNotices_linkToAccessiblePages(t *testing.T) {
 	allowed := pathsOf(api.Caller{Authority: api.Owner})
 	for _, n := range append(notices[:], notice{subject: "failed requests", page: directorySyncPage}) {
 		if paths := strings.NewReplacer("%7B", "{", "%7D", "}").Replace(strings.Join(allowed, " ")); n.page.path != "" && !slices.Contains(strings.Fields(paths), n.page.path) {
-			t.Errorf("%q: the owner gets no %s of %s", n.subject, n.page.path, paths)
+			t.Errorf("%q: page %s is not among the owner's pages %s", n.subject, n.page.path, paths)
 		}
 	}
 	if emergencyPage.path != local.EmergencyPath {

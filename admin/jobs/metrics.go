@@ -37,15 +37,15 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 	m := &Metrics{
 		runs: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "domicile_duty_runs_total",
-			Help: "Runs of the leader's jobs, by name and outcome (ok, failed).",
+			Help: "Number of background job runs on the leader, by job name and outcome (ok, failed).",
 		}, []string{"duty", "outcome"}),
 		emails: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "domicile_mails_total",
-			Help: "Mails handed to the mail server, by kind and outcome (sent, refused, failed).",
+			Help: "Number of emails submitted to the mail server, by kind and outcome (sent, refused, failed).",
 		}, []string{"kind", "outcome"}),
 		messages: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "domicile_errands_total",
-			Help: "Tries to deliver outbox messages, by kind and outcome (delivered, refused, failed, given_up, not_sent).",
+			Help: "Number of outbox message delivery attempts, by kind and outcome (delivered, refused, failed, given_up, not_sent).",
 		}, []string{"kind", "outcome"}),
 	}
 	m.initSeries()
@@ -105,13 +105,13 @@ type Gauges struct {
 func NewGauges(viewer state.Viewer, now func() time.Time) *Gauges {
 	return &Gauges{
 		viewer: viewer, now: now,
-		waiting: prometheus.NewDesc("domicile_errands_waiting", "Outbox messages that wait to be delivered, by kind.", []string{"kind"}, nil),
+		waiting: prometheus.NewDesc("domicile_errands_waiting", "Number of outbox messages waiting for delivery, by kind.", []string{"kind"}, nil),
 		oldest: prometheus.NewDesc("domicile_errand_oldest_seconds",
-			"Age of the oldest outbox message that waits to be delivered, by kind; 0 if none waits.", []string{"kind"}, nil),
+			"Age of the oldest outbox message waiting for delivery, by kind; 0 if there is none.", []string{"kind"}, nil),
 		secrets: prometheus.NewDesc("domicile_oidc_client_secret_expires_in_seconds",
-			"Time until the client secret of a connection, or our certificate at it, expires, for those that are enabled and of which it is known.",
+			"Seconds until a connection's client secret or client certificate expires. Reported only for enabled connections with a known expiry time.",
 			[]string{"connection"}, nil),
-		refused: prometheus.NewDesc("domicile_webhook_refused_seconds", "For how long a webhook has refused its next event; 0 if it takes events.",
+		refused: prometheus.NewDesc("domicile_webhook_refused_seconds", "Seconds for which a webhook has been rejecting its next event; 0 if it accepts events.",
 			[]string{"webhook"}, nil),
 	}
 }

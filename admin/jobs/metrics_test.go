@@ -39,7 +39,7 @@ func TestGauges(t *testing.T) {
 		}
 	}
 	if len(values) != 2*len(messageKinds())+2 { // no series for disabled connections or unknown expiry times
-		t.Errorf("shown is %v", values)
+		t.Errorf("unexpected series: %v", values)
 	}
 }
 

@@ -14,7 +14,7 @@ func TestEmails_moveWithinRegionMentionsCluster(t *testing.T) {
 		for _, detail := range []string{"", directory.DetailArrived} {
 			_, _, text := w.render(&directory.Message{Organization: "acme", Kind: directory.MessageMove, Subject: region, Detail: detail})
 			if text == "" || strings.Contains(text, "another cluster in "+region) != want {
-				t.Errorf("the mail about %q says:\n%s", region, text)
+				t.Errorf("unexpected email about %q:\n%s", region, text)
 			}
 		}
 	}

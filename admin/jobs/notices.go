@@ -77,14 +77,14 @@ func toPreviousAddress(_ composer, _ *directory.Organization, m *directory.Messa
 
 // These sentences explain to recipients why they received an email.
 const (
-	reasonOwner      = "You received this mail because this address belongs to the owner of {organization}."
-	reasonOperator   = "You received this mail because you are an operator of this region."
-	reasonBreakGlass = "You received this mail because this is an emergency address of {organization}."
-	reasonOther      = "You received this mail because this address is, or was, used to sign in to {organization}."
+	reasonOwner      = "You received this email because this address belongs to the owner of {organization}."
+	reasonOperator   = "You received this email because you are an operator of this region."
+	reasonBreakGlass = "You received this email because this is a break-glass address of {organization}."
+	reasonOther      = "You received this email because this address is, or was, used to sign in to {organization}."
 )
 
 // contactOwnerAdvice is the advice for recipients who cannot change anything themselves.
-const contactOwnerAdvice = "If you did not expect this, tell the owner of {organization} at once."
+const contactOwnerAdvice = "If you did not expect this, contact the owner of {organization} immediately."
 
 // notices is searched in order, and the first match is sent.
 var notices = [...]notice{
@@ -111,7 +111,7 @@ var notices = [...]notice{
 	}, {
 		kind: directory.MessageConnectionRequest, detail: "active", to: toOwner, page: requestPage,
 		subject: "Single sign-on through {issuer} is enabled for {organization}",
-		summary: "People of {organization} now sign in through this identity provider.",
+		summary: "People in {organization} now sign in through this identity provider.",
 		advice:  "Sign in yourself to check that it works. If it does not, use emergency access to fix it, or ask the operator of the service to disable the connection.",
 	}, {
 		kind: directory.MessageConnectionRequest, detail: "disabled", to: toOwner, page: requestPage,
@@ -141,8 +141,8 @@ var notices = [...]notice{
 	}, {
 		kind: directory.MessageSecret, to: toOwner, page: signInPage,
 		subject: "Renew the client secret of {organization} before {detail}",
-		summary: "The client secret or certificate that connects {organization} with {issuer} expires on {detail}. After that, nobody can sign in.",
-		advice:  "Create a new client secret at the identity provider and enter it here, or upload our latest certificate there. The old one keeps working in the meantime, so nobody is locked out.",
+		summary: "The client secret or certificate that connects {organization} with {issuer} expires on {detail}. After that, no one can sign in.",
+		advice:  "Create a new client secret at the identity provider and enter it in the console, or upload our latest certificate to the identity provider. The old one keeps working in the meantime, so no one is locked out.",
 	}, {
 		kind: directory.MessageConnection, detail: directory.DetailAlgorithmOffered, to: toOwner, page: signInPage,
 		subject: "{issuer} uses a new signing algorithm",
@@ -156,12 +156,12 @@ var notices = [...]notice{
 	}, {
 		kind: directory.MessageConnection, to: toOwner, page: signInPage, listsChanges: true,
 		subject: "Single sign-on for {organization} was changed",
-		summary: "Somebody changed the connection of {organization} to {issuer}.",
-		advice:  "If you did not expect this, check the audit log, and ask the operator of the service.",
+		summary: "The connection between {organization} and {issuer} was changed.",
+		advice:  "If you did not expect this, check the audit log and contact the operator of the service.",
 	}, {
 		kind: directory.MessageLoss, to: toOwnerAndOperators, page: lossPage,
-		subject: "Many people of {organization} have lost access",
-		summary: "{detail} of {organization} have lost teams, roles, group memberships or their accounts so far.",
+		subject: "Many people in {organization} have lost access",
+		summary: "So far, {detail} in {organization} have lost teams, roles, group memberships or their accounts.",
 		advice:  "If this was a mistake, undo the cause: a change at the identity provider or in the group mappings. Owners can restore the lost access for 30 days, completely or in part.",
 	}, {
 		kind: directory.MessageWebhook, detail: directory.DetailGone, to: toOwner, page: webhookPage,
@@ -171,17 +171,17 @@ var notices = [...]notice{
 	}, {
 		kind: directory.MessageWebhook, to: toOwner, page: webhookPage,
 		subject: "A webhook of {organization} is failing",
-		summary: "An event could not be delivered for 15 minutes. Later events are waiting, except those that end somebody’s access.",
+		summary: "An event could not be delivered for 15 minutes. Later events are on hold, except those that revoke a user’s access.",
 		advice:  "Check the responses and fix the application, or skip the event. We retry for two days.",
 	}, {
 		kind: directory.MessageSuspended, detail: directory.DetailResumed, to: toOwner, page: overviewPage,
 		subject: "{organization} is no longer suspended",
-		summary: "The operator of the service has lifted the suspension. Everybody can sign in to {organization} again.",
+		summary: "The operator of the service has lifted the suspension. Users can sign in to {organization} again.",
 		advice:  "You don’t need to do anything.",
 	}, {
 		kind: directory.MessageSuspended, to: toOwner, page: overviewPage,
 		subject: "{organization} is suspended",
-		summary: "The operator of the service has suspended your organization. Everybody was signed out. Owners can still sign in to the console.",
+		summary: "The operator of the service has suspended your organization. All users were signed out. Owners can still sign in to the console.",
 		advice:  "Contact the operator of the service.",
 	}, {
 		kind: directory.MessageMove, detail: directory.DetailArrived, inRegion: true, to: toOwner, page: movePage,
@@ -208,13 +208,13 @@ var notices = [...]notice{
 		subject:   "Emergency access to {organization} was used",
 		summary:   "{subject} signed in with emergency access. The session lasts an hour at most, and can only change the sign-in settings.",
 		advice:    "If you did not expect this, end the session, and replace the passkeys and recovery codes of that address.",
-		actorText: "You signed in with emergency access. The owner and the other emergency addresses of {organization} were notified. If this wasn’t you, tell the owner at once.",
+		actorText: "You signed in with emergency access. The owner and the other break-glass addresses of {organization} were notified. If this wasn’t you, contact the owner immediately.",
 	}, {
 		kind: directory.MessageBreakGlassList, to: toOwnerAndBreakGlass, page: signInPage,
-		subject:   "The emergency addresses of {organization} were changed",
-		summary:   "The list of addresses that can sign in to {organization} if its identity provider fails was changed.",
+		subject:   "The break-glass addresses of {organization} were changed",
+		summary:   "The list of addresses that can sign in to {organization} during an identity provider outage was changed.",
 		advice:    "If you did not expect this, correct the list, and check the audit log.",
-		actorText: "You changed who can sign in to {organization} if its identity provider fails. Everybody on the old and the new list was notified.",
+		actorText: "You changed who can sign in to {organization} during an identity provider outage. Everyone on the old and new lists was notified.",
 	}, {
 		kind: directory.MessageDomain, detail: "verified", to: toOwner, page: domainsPage,
 		subject: "{subject} is verified for {organization}",
@@ -228,23 +228,23 @@ var notices = [...]notice{
 	}, {
 		kind: directory.MessageDomain, detail: "lost", to: toOwner, page: domainsPage,
 		subject: "{organization} has lost the domain {subject}",
-		summary: "The DNS record has been missing for a week. People with an address in this domain are no longer sent to the identity provider of {organization}, and are not matched by it.",
+		summary: "The DNS record has been missing for a week. People with an address in this domain are no longer sent to the identity provider of {organization}, and their accounts are no longer matched by that address.",
 		advice:  "Restore the TXT record _domicile-challenge.{subject}, then verify the domain again.",
 	}, {
 		kind: directory.MessageCredentials, to: toUserAndOwner, page: peoplePage, listsChanges: true,
 		subject:   "Passkeys or recovery codes of {subject} were changed",
 		summary:   "The passkeys or recovery codes with which {subject} signs in to {organization} were changed.",
 		advice:    "If they did not do this, remove their passkeys and end their sessions.",
-		actorText: "You changed how you sign in to {organization}. If this wasn’t you, tell an owner or the operator of the service at once.",
+		actorText: "You changed how you sign in to {organization}. If this wasn’t you, contact an owner or the operator of the service immediately.",
 	}, {
 		kind: directory.MessageUserEmailChanged, to: toPreviousAddress,
-		subject: "Your e-mail address at {organization} was changed",
-		summary: "An administrator of {organization} changed the e-mail address of your account. You can no longer sign in with {subject}; use the new address instead.",
+		subject: "Your email address at {organization} was changed",
+		summary: "An administrator of {organization} changed the email address of your account. You can no longer sign in with {subject}; use the new address instead.",
 		advice:  "If this was a mistake, change the address back in the list of people.",
 	}, {
 		kind: directory.MessageRootEmailReverted, to: toOwnerAndOperators,
-		subject: "Somebody may have taken over the root account of {organization}",
-		summary: "Its address was changed to {detail}, and the previous address {subject} reported that this was not authorized. The account has the address {subject} again. Its passkeys and recovery codes were deleted, so nobody can sign in to it.",
+		subject: "Someone may have taken over the root account of {organization}",
+		summary: "The account’s address was changed to {detail}, and the previous address {subject} reported that the change was not authorized. The address has been reset to {subject}. The account’s passkeys and recovery codes were deleted, so no one can sign in to it.",
 		advice:  "The operator of the service should verify who owns {subject}, check the audit log for other changes, and send a new setup link to that address (domicile credentials mail).",
 	},
 }
@@ -263,7 +263,7 @@ var changeLabels = map[string]string{
 	"scopes":                  "Scopes",
 	"domains":                 "Domains",
 	"just_in_time":            "Create people at their first sign-in",
-	"vouches_for_domains":     "Trust its e-mail addresses",
+	"vouches_for_domains":     "Trust its email addresses",
 	"algorithm":               "Signing algorithm",
 	"passkey added":           "New passkey",
 	"passkey deleted":         "Passkey removed",

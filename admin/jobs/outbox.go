@@ -96,7 +96,7 @@ func newOutbox(deps Deps) *outbox {
 func (o *outbox) run(ctx context.Context) error {
 	local, err := o.Viewer.View(ctx, state.Local())
 	if err != nil {
-		return fmt.Errorf("look for messages: %w", err)
+		return fmt.Errorf("read outbox messages: %w", err)
 	}
 	if local.MessageCount() == 0 && o.isIdle() {
 		return nil
@@ -106,7 +106,7 @@ func (o *outbox) run(ctx context.Context) error {
 	}
 	view, err := o.Viewer.View(ctx, state.Confirmed()) // must include the deliveries of earlier leaders
 	if err != nil {
-		return fmt.Errorf("look for messages: %w", err)
+		return fmt.Errorf("read outbox messages: %w", err)
 	}
 	o.refillQueues(view)
 	o.startWorkers(ctx)
@@ -341,7 +341,7 @@ func (o *outbox) recordAttempt(ctx context.Context, q *queue, d *delivery, outco
 	if wasRejected && outcome != outcomeGivenUp && errors.Is(err, errRejected) {
 		level = slog.LevelDebug // Thousands of logouts may be rejected every ten minutes.
 	}
-	o.Logger.LogAttrs(ctx, level, "an outbox message could not be delivered",
+	o.Logger.LogAttrs(ctx, level, "failed to deliver outbox message",
 		slog.String("kind", kindName(d.Message)), slog.String("outcome", outcome), slog.Uint64("seq", d.Seq),
 		slog.String("organization", string(d.Organization)), slog.String("application", string(d.Application)),
 		slog.Any("error", err))

@@ -80,7 +80,7 @@ func newLogoutFunc(receivers map[directory.ApplicationID]*receiver) func(context
 		defer resp.Body.Close()
 		_, _ = io.Copy(io.Discard, resp.Body)
 		if resp.StatusCode != http.StatusOK {
-			return fmt.Errorf("answered %d", resp.StatusCode)
+			return fmt.Errorf("status %d", resp.StatusCode)
 		}
 		return nil
 	}
@@ -139,7 +139,7 @@ func TestOutbox_emailsEachRecipientOnce(t *testing.T) {
 	// The first change is emailed to the current list. The second is emailed to the current list and the previous one.
 	w.checkRecipients("in the end", "ana@acme.example", "bo@acme.example", "bo@acme.example", "rosa@acme.example", "rosa@acme.example")
 	if w.pendingMessages() != 0 || len(o.deliveries) != 0 || w.ackCommands.Load() != 1 {
-		t.Errorf("%d messages wait, %d are remembered, %d commands acknowledged them", w.pendingMessages(), len(o.deliveries), w.ackCommands.Load())
+		t.Errorf("%d messages are pending, %d are tracked, %d commands acknowledged them", w.pendingMessages(), len(o.deliveries), w.ackCommands.Load())
 	}
 	if n := counterValue(t, o.Metrics.messages.WithLabelValues("break_glass_list", outcomeDelivered)); n != 2 {
 		t.Errorf("%v counted as delivered", n)
@@ -162,9 +162,9 @@ func TestOutbox_retriesEnrollmentEmailWhileEligible(t *testing.T) {
 	w.createOrganization("acme", "rosa@acme.example")
 	eventually(t, "it is acknowledged", func() bool { w.runOutbox(o); w.Advance(time.Second); return w.pendingMessages() == 0 })
 	w.setBreakGlass("acme", "rosa@acme.example", "ana@acme.example")
-	eventually(t, "that one too", func() bool { w.runOutbox(o); w.Advance(time.Second); return len(calls) == 3 })
+	eventually(t, "the second address is processed", func() bool { w.runOutbox(o); w.Advance(time.Second); return len(calls) == 3 })
 	if want := []string{"acme rosa@acme.example", "acme rosa@acme.example", "acme ana@acme.example"}; !slices.Equal(calls, want) {
-		t.Errorf("asked for %v, want %v", calls, want)
+		t.Errorf("Setup was called with %v, want %v", calls, want)
 	}
 }
 
@@ -186,7 +186,7 @@ func TestOutbox_notifiesPreviousRootAddress(t *testing.T) {
 	})
 	eventually(t, "it is acknowledged", func() bool { w.runOutbox(jobs); w.Advance(time.Second); return w.pendingMessages() == 0 })
 	if want := o.Record().RootMoves[0].Seq; len(seqs) != 1 || seqs[0] != want {
-		t.Errorf("told of %v, want %d", seqs, want)
+		t.Errorf("Moved was called with %v, want %d", seqs, want)
 	}
 }
 
@@ -246,7 +246,7 @@ func TestOutbox_newLeaderRedeliversUnacknowledgedMessages(t *testing.T) {
 	leader.Store(1)
 	w.createApplications("wiki")
 	w.queueLogouts("wiki", 1)
-	eventually(t, "the first leader leads again", func() bool { return w.pendingMessages() == 0 })
+	eventually(t, "the first leader takes over again", func() bool { return w.pendingMessages() == 0 })
 	if n := len(shop.receivedSIDs()); n != 41 {
 		t.Errorf("%d deliveries in the end", n)
 	}
@@ -270,11 +270,11 @@ func TestOutbox_slowReceiverDoesNotBlockOthers(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan struct{})
 	go func() { c.Run(ctx); close(done) }()
-	eventually(t, "the others are served, and the slow one is asked", func() bool {
+	eventually(t, "the other messages are delivered, and the slow receiver gets requests", func() bool {
 		return len(quick.receivedSIDs()) == len(sids) && len(w.sink.Messages()) == 1 && w.pendingMessages() == 50 && slow.requests.Load() >= queueWorkers
 	})
 	if n := slow.requests.Load(); n != queueWorkers || len(slow.receivedSIDs()) != 0 {
-		t.Errorf("the slow one was asked %d times at once", n)
+		t.Errorf("the slow receiver got %d concurrent requests", n)
 	}
 	cancel()
 	<-done
@@ -301,7 +301,7 @@ func TestOutbox_backsOffFromFailingReceiver(t *testing.T) {
 	}
 	// There are queueWorkers immediate requests, then one after 1, 2, 4 … 512 seconds, and then one every ten minutes.
 	if n := shop.requests.Load(); n < 12 || n > 25 {
-		t.Errorf("asked %d times in an hour", n)
+		t.Errorf("got %d requests in an hour", n)
 	}
 	if n := counterValue(t, o.Metrics.messages.WithLabelValues("logout", outcomeFailed)); int64(n) != shop.requests.Load() {
 		t.Errorf("%v failures counted of %d", n, shop.requests.Load())
@@ -313,10 +313,10 @@ func TestOutbox_backsOffFromFailingReceiver(t *testing.T) {
 		w.Advance(time.Second)
 	}
 	if got := shop.receivedSIDs(); !slices.Equal(got, slices.Sorted(slices.Values(sids))) || w.pendingMessages() != 0 {
-		t.Errorf("%d of %d arrived, %d wait", len(got), len(sids), w.pendingMessages())
+		t.Errorf("%d of %d arrived, %d are pending", len(got), len(sids), w.pendingMessages())
 	}
 	if !strings.Contains(log.String(), "application=shop") || !strings.Contains(log.String(), "kind=logout") {
-		t.Errorf("the log says\n%.1000s", log.String())
+		t.Errorf("unexpected log output:\n%.1000s", log.String())
 	}
 }
 
@@ -339,10 +339,10 @@ func TestOutbox_deliversAfterMailServerOutage(t *testing.T) {
 	w.runOutbox(o)
 	w.checkRecipients("when the server is back", "ana@acme.example", "rosa@acme.example")
 	if w.pendingMessages() != 0 {
-		t.Errorf("%d messages wait", w.pendingMessages())
+		t.Errorf("%d messages are still pending", w.pendingMessages())
 	}
 	if text := log.String(); strings.Contains(text, "@") || strings.Contains(text, "The acme") || !strings.Contains(text, "organization=acme") {
-		t.Errorf("the log says\n%.1000s", text)
+		t.Errorf("unexpected log output:\n%.1000s", text)
 	}
 }
 
@@ -367,21 +367,21 @@ func TestOutbox_givesUpOnRejectedAddressAfterTwoDays(t *testing.T) {
 		w.Advance(5 * time.Minute)
 	}
 	if w.pendingMessages() != 1 {
-		t.Errorf("%d messages wait after 47 hours", w.pendingMessages())
+		t.Errorf("%d messages are pending after 47 hours", w.pendingMessages())
 	}
 	for range 12 {
 		w.runOutbox(o)
 		w.Advance(5 * time.Minute)
 	}
-	w.checkRecipients("beside a refused address", "rosa@acme.example")
+	w.checkRecipients("with one rejected address", "rosa@acme.example")
 	if refused != 7 || w.pendingMessages() != 0 { // immediately, after delays of 1, 2, 4, 8 and 16 hours, and just before expiry
-		t.Errorf("tried %d times, %d messages wait", refused, w.pendingMessages())
+		t.Errorf("tried %d times, %d messages are pending", refused, w.pendingMessages())
 	}
 	if n := counterValue(t, o.Metrics.messages.WithLabelValues("break_glass_list", outcomeGivenUp)); n != 1 {
 		t.Errorf("%v counted as given up", n)
 	}
 	if strings.Contains(log.String(), "@") {
-		t.Errorf("the log says\n%.1000s", log.String())
+		t.Errorf("unexpected log output:\n%.1000s", log.String())
 	}
 }
 

@@ -15,7 +15,7 @@ type expirySweeper struct{ Deps }
 func (o expirySweeper) run(ctx context.Context) error {
 	view, err := o.Viewer.View(ctx, state.Local())
 	if err != nil {
-		return fmt.Errorf("look for what has ended: %w", err)
+		return fmt.Errorf("check for expired records: %w", err)
 	}
 	if !view.HasExpiredRecords(toLedgerTime(o.Now())) {
 		return nil

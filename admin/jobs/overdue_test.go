@@ -36,7 +36,7 @@ func TestExpirySweeper_writesEntryOnlyAfterExpiry(t *testing.T) {
 			t.Fatal(err)
 		}
 		if wrote := w.ackCommands.Load() != before; wrote != step.entry || len(roles()) != step.roles {
-			t.Errorf("after another %v: an entry: %t; roles %v", step.elapsed, wrote, roles())
+			t.Errorf("after another %v: wrote an entry: %t; roles: %v", step.elapsed, wrote, roles())
 		}
 	}
 }

@@ -50,7 +50,7 @@ func TestOutbox_retriesGreylistedAddress(t *testing.T) {
 	}
 	w.checkRecipients("after the greylisting", "ana@acme.example", "bea@beta.example", "bo@beta.example", "rosa@acme.example")
 	if w.pendingMessages() != 1 || unknown.Load() != 1 {
-		t.Errorf("%d messages wait, an unknown address was asked for %d times", w.pendingMessages(), unknown.Load())
+		t.Errorf("%d messages are pending, and the unknown address was tried %d times", w.pendingMessages(), unknown.Load())
 	}
 }
 
@@ -128,7 +128,7 @@ func TestEmails_unconfirmedAreRarelyResent(t *testing.T) {
 	}
 	// Each email is sent immediately and after delays of 1, 2, 4 and 8 hours.
 	if n := received.Load(); n != 3*5 {
-		t.Errorf("three mails were sent %d times in a day", n)
+		t.Errorf("three emails were sent a total of %d times in a day", n)
 	}
 }
 
@@ -144,6 +144,6 @@ func TestOutbox_delaysRateLimitedEnrollmentEmail(t *testing.T) {
 	})
 	w.runOutbox(o)
 	if w.pendingMessages() != 1 || o.queues[""].wait != 0 {
-		t.Errorf("%d messages wait, the mail server is left alone for %v", w.pendingMessages(), o.queues[""].wait)
+		t.Errorf("%d messages are pending, and the mail server backoff is %v", w.pendingMessages(), o.queues[""].wait)
 	}
 }

@@ -15,11 +15,11 @@ func TestSkipIfQuiet(t *testing.T) {
 	run := deps.skipIfQuiet(func(context.Context) error { runs++; return nil })
 	for range 2 {
 		if err := run(t.Context()); err != nil || runs != 0 {
-			t.Fatalf("a quiet region ran it %d times: %v", runs, err)
+			t.Fatalf("the job ran %d times in quiet mode: %v", runs, err)
 		}
 	}
 	quiet.Store(false)
 	if err := run(t.Context()); err != nil || runs != 1 {
-		t.Errorf("a loud region ran it %d times: %v", runs, err)
+		t.Errorf("the job ran %d times after quiet mode ended: %v", runs, err)
 	}
 }

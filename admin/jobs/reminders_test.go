@@ -40,15 +40,15 @@ func TestReminders_areSentOncePerStage(t *testing.T) {
 	}
 	for _, days := range []int{30, 14, 7, 1} {
 		if !reminded[days] {
-			t.Errorf("nobody was told %d days before", days)
+			t.Errorf("no reminder was sent %d days before expiry", days)
 		}
 	}
 	emails := w.sink.Messages()
 	if len(reminded) != 4 || len(emails) != 4 {
-		t.Fatalf("told at %v, in %d mails", reminded, len(emails))
+		t.Fatalf("reminders were sent at %v, in %d emails", reminded, len(emails))
 	}
 	if l := emails[0]; !strings.Contains(l.Body, "expires on Jan 1, 2027, 12:00 PM UTC") || l.To[0] != "rosa@acme.example" {
-		t.Errorf("the mail is %+v", l)
+		t.Errorf("unexpected email: %+v", l)
 	}
 }
 
@@ -69,7 +69,7 @@ func TestReminders_combinesOverdueStages(t *testing.T) {
 	w.putConnection("acme", &command.PutConnection{ID: "idp", Issuer: "https://idp.example", ClientID: "client of idp",
 		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic}, SecretExpires: toLedgerTime(w.Now().Add(fullDay / 2))})
 	w.runReminders(r, o)
-	w.checkRecipients("while the connection is off", "rosa@acme.example", "rosa@acme.example")
+	w.checkRecipients("while the connection is disabled", "rosa@acme.example", "rosa@acme.example")
 }
 
 func TestReminders_requireLedgerAndLeadership(t *testing.T) {
@@ -80,12 +80,12 @@ func TestReminders_requireLedgerAndLeadership(t *testing.T) {
 	r := reminders{w.deps()}
 	w.BeforeApply(failUnavailable)
 	if err := r.run(t.Context()); directory.KindOf(err) != directory.KindUnavailable {
-		t.Errorf("without a ledger the job says %v", err)
+		t.Errorf("with the ledger unavailable, run returned %v", err)
 	}
 	w.BeforeApply(nil)
 	w.isLeader.Store(false)
 	before := w.pendingMessages()
 	if err := r.run(t.Context()); err != nil || w.pendingMessages() != before {
-		t.Errorf("without the lead %d messages wait, %d did before (%v)", w.pendingMessages(), before, err)
+		t.Errorf("on a follower, %d messages are pending, want %d (error: %v)", w.pendingMessages(), before, err)
 	}
 }

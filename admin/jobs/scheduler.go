@@ -180,7 +180,7 @@ func (s *Scheduler) runOnce(ctx context.Context, j job) {
 	err := runWithRecover(ctx, j.run)
 	s.Metrics.recordRun(j.name, err)
 	if err != nil && !errors.Is(err, context.Canceled) {
-		s.Logger.LogAttrs(ctx, slog.LevelWarn, "a job of the leader failed", slog.String("duty", j.name), slog.Any("error", err))
+		s.Logger.LogAttrs(ctx, slog.LevelWarn, "background job failed", slog.String("duty", j.name), slog.Any("error", err))
 	}
 }
 

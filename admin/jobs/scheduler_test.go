@@ -19,7 +19,7 @@ func eventually(t *testing.T, what string, ok func() bool) {
 	t.Helper()
 	for deadline := time.Now().Add(10 * time.Second); !ok(); time.Sleep(time.Millisecond) {
 		if time.Now().After(deadline) {
-			t.Fatalf("%s: not within ten seconds", what)
+			t.Fatalf("timed out after ten seconds waiting until %s", what)
 		}
 	}
 }
@@ -34,7 +34,7 @@ func TestScheduler_runsJobsIndependently(t *testing.T) {
 	})
 	for _, d := range c.jobs {
 		if d.name != "errands" && d.name != "secret reminders" && d.name != "ends" {
-			t.Errorf("there is a job %q without the means for it", d.name)
+			t.Errorf("job %q is scheduled although its dependencies are missing", d.name)
 		}
 	}
 	c.jobs = []job{
@@ -55,7 +55,7 @@ func TestScheduler_runsJobsIndependently(t *testing.T) {
 	cancel()
 	<-done
 	if text := log.String(); strings.Contains(text, "rosa") || !strings.Contains(text, "panic of type string") {
-		t.Errorf("the log says\n%.2000s", text)
+		t.Errorf("unexpected log output:\n%.2000s", text)
 	}
 }
 
@@ -66,7 +66,7 @@ func TestScheduler_followerRunsNoJobs(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan struct{})
 	go func() { c.Run(ctx); close(done) }()
-	eventually(t, "the follower was asked", func() bool { return checks.Load() > 5 })
+	eventually(t, "the follower has checked for leadership", func() bool { return checks.Load() > 5 })
 	cancel()
 	<-done
 	if ran.Load() != 0 {
@@ -89,7 +89,7 @@ func TestScheduler_newLeaderRunsJobsImmediately(t *testing.T) {
 		eventually(t, "the job runs", func() bool { return ran.Load() == term+1 })
 		leads.Store(false)
 		before := checks.Load()
-		eventually(t, "the node sees that it does not lead", func() bool { return checks.Load() > before+1 })
+		eventually(t, "the node notices that it lost leadership", func() bool { return checks.Load() > before+1 })
 	}
 	cancel()
 	<-done
@@ -103,11 +103,11 @@ func TestJitter(t *testing.T) {
 	for range 1000 {
 		d := seal.Jitter(10 * time.Second)
 		if d < 9*time.Second || d > 11*time.Second {
-			t.Fatalf("%v is more than a tenth off", d)
+			t.Fatalf("%v differs from ten seconds by more than a tenth", d)
 		}
 		seen[d] = true
 	}
 	if len(seen) < 100 {
-		t.Errorf("%d different pauses of 1000", len(seen))
+		t.Errorf("only %d distinct durations in 1000 samples", len(seen))
 	}
 }

@@ -49,7 +49,7 @@ func TestSigningKeys_areCreatedAndRotated(t *testing.T) {
 		}
 	}
 	if created != 10 {
-		t.Errorf("%d keys made", created)
+		t.Errorf("%d keys created", created)
 	}
 }
 
@@ -98,11 +98,11 @@ func TestSigningKeys_waitForRequiredLevel(t *testing.T) {
 	created := 0
 	k := w.newSigningKeysJob(&created)
 	if err := k.run(t.Context()); err != nil || created != 0 {
-		t.Errorf("%d keys made, error %v", created, err)
+		t.Errorf("%d keys created, error %v", created, err)
 	}
 	w.MustApply("", &command.RaiseLevel{Level: command.SeventhLevel})
 	if err := k.run(t.Context()); err != nil || created != 3 || w.keyCount(directory.KeyIDTokenRSA) != 0 {
-		t.Errorf("beside v0.8: %d keys made, error %v", created, err)
+		t.Errorf("at level 7: %d keys created, error %v", created, err)
 	}
 }
 
@@ -116,9 +116,9 @@ func TestSigningKeys_areCreatedWhenLevelRises(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
 	done := make(chan struct{})
 	go func() { c.Run(ctx); close(done) }()
-	eventually(t, "the leader has looked", func() bool { return counterValue(t, c.Metrics.runs.WithLabelValues("signing keys", "ok")) > 0 })
+	eventually(t, "the job has run", func() bool { return counterValue(t, c.Metrics.runs.WithLabelValues("signing keys", "ok")) > 0 })
 	w.MustApply("", &command.RaiseLevel{Level: command.MaxLevel})
-	eventually(t, "there are keys", func() bool { return w.keyCount(directory.KeyIDToken) == 1 })
+	eventually(t, "the keys exist", func() bool { return w.keyCount(directory.KeyIDToken) == 1 })
 	stop()
 	<-done
 }

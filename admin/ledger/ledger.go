@@ -139,7 +139,7 @@ func RetryIfStale(change func() error) error {
 			return err
 		}
 	}
-	return directory.Unavailable(time.Second, err, "others are changing the same thing; try again")
+	return directory.Unavailable(time.Second, err, "the resource is being modified by other requests; try again")
 }
 
 // Change calls change with the result of Read, and retries both steps as RetryIfStale does.
@@ -157,7 +157,7 @@ func (l Ledger) Change(ctx context.Context, call api.Call, change func(*state.Vi
 func ApplyPatch[T any](patch api.Patch[T], current T) (T, error) {
 	next, err := patch.Apply(current)
 	if err != nil {
-		return next, &directory.Error{Kind: directory.KindInvalid, Detail: "the body holds a value that is not allowed", Err: err}
+		return next, &directory.Error{Kind: directory.KindInvalid, Detail: "the request body contains an invalid value", Err: err}
 	}
 	return next, nil
 }
@@ -171,7 +171,7 @@ func OrganizationNotFound(id directory.OrganizationID) error {
 // NotFound returns the error for a missing resource of the given kind.
 func NotFound(kind, id string) error {
 	const maxIDLen = 128 // bytes of the ID that the error includes
-	return directory.Errorf(directory.KindNotFound, "", "there is no %s %q", kind, directory.Truncate(id, maxIDLen))
+	return directory.Errorf(directory.KindNotFound, "", "%s %q not found", kind, directory.Truncate(id, maxIDLen))
 }
 
 // RetryIfUnversioned is like RetryIfStale if version is 0. If the caller specified an expected version, it calls change

@@ -26,6 +26,6 @@ func TestWithSharedView(t *testing.T) {
 	first := organizations(page)
 	l.MustApply("acme", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "acme", Name: "Acme"}})
 	if got := [...]int{failed, first, organizations(page), organizations(t.Context())}; got != [...]int{-1, 0, 0, 1} {
-		t.Errorf("cut off, at first, later in the same page, and outside of it: %v", got)
+		t.Errorf("organization counts while cut off, on the first read, on a later shared read, and on an unshared read: %v", got)
 	}
 }

@@ -65,7 +65,7 @@ func (s *Service) prepareArchive(ctx context.Context, call api.Call, note *comma
 	} else {
 		move, to := view.Move(o.Record().ID), &note.For.Region
 		if move.CheckConsent() != nil || move.Other != note.For {
-			return nil, conflict("the move was cancelled")
+			return nil, conflict("the move was canceled")
 		}
 		if view.QuietSince() != 0 {
 			return nil, errQuiet
@@ -118,7 +118,7 @@ func (s *Service) decryptSecrets(view *state.View, o *state.Organization) (all [
 	for _, stored := range view.Secrets(o.Record().ID) {
 		text, err := s.Keyring.Open(stored.Row.SealContext(s.Identity.Region, s.Identity.Cluster, o.Record().ID), *stored.Sealed)
 		if err != nil {
-			return nil, conflict("the secret of %s does not open with the key ring; replace it first", stored.Row.ID)
+			return nil, conflict("cannot decrypt the secret of %s with the key ring; replace the secret first", stored.Row.ID)
 		}
 		all = append(all, secret{Row: stored.Row.ID, Field: stored.Row.Field, Sealed: *stored.Sealed, Text: text.Reveal()})
 	}

@@ -100,7 +100,7 @@ func (s *Service) newArriveCommand(id directory.OrganizationID, x *index, slug s
 	return p, nil
 }
 
-const startOverHint = "to start over, unfreeze it in the old cluster and move it again"
+const startOverHint = "to start over, unfreeze the organization in the source cluster and move it again"
 
 // checkImportable rejects an archive that this cluster cannot read yet, or that would restore data that has been erased
 // or revoked since the archive was created.
@@ -111,20 +111,20 @@ func (s *Service) checkImportable(view *state.View, id directory.OrganizationID,
 	case x.Level > view.Level():
 		return conflict("the archive is from a newer release; upgrade this cluster first")
 	case exists:
-		return conflict("the organization exists here, as %s; if that is a test copy, delete it first", o.Record().Slug)
+		return conflict("the organization already exists in this cluster as %s; if that is a test copy, delete it first", o.Record().Slug)
 	case x.Copy && tombstone.Arrived != 0 && created <= tombstone.Deleted: // The copy would overwrite the record that is needed to restore the original.
-		return conflict("the organization itself was deleted here after this copy was made; make a new copy")
+		return conflict("the original organization was deleted in this cluster after this copy was made; create a new copy")
 	case x.OfCopy && tombstone.Original && move.State != directory.MoveLeft:
-		return conflict("the organization itself was deleted here, and its test copy would prevent restoring it; use another cluster")
+		return conflict("the original organization was deleted in this cluster, and its test copy would prevent restoring it; use another cluster")
 	case x.Copy:
 	case view.QuietSince() != 0:
 		return errQuiet
 	case created+directory.ArchiveTTL < directory.Time(s.Now().UnixMicro()):
 		return conflict("the archive's data is more than a week old; " + startOverHint)
 	case move.State == directory.MoveLeft && created <= move.Modified:
-		return conflict("the organization has left this cluster for %s, with newer data than the archive's", clusterName(&move.Other))
+		return conflict("the organization has moved from this cluster to %s, and its data there is newer than the archive", clusterName(&move.Other))
 	case created <= tombstone.Deleted, x.Frozen != 0 && created <= tombstone.Discarded:
-		return conflict("the organization was deleted here, or its move discarded, after the archive's last change; " + startOverHint)
+		return conflict("the organization was deleted in this cluster, or its move was discarded, after the archive was last changed; " + startOverHint)
 	}
 	return nil
 }

@@ -44,6 +44,5 @@ func explainIDConflict(view *state.View, c command.Command, refusal error) error
 	if more := len(conflicts) - maxListedConflicts; more > 0 {
 		list += fmt.Sprintf(" and %d more", more)
 	}
-	return conflict("people were imported with the same id into an organization of this cluster, and an id must be unique here: %s. "+
-		"Erase each of them in one of the two organizations (domicile user delete --erase), move, and invite them again", list)
+	return conflict("users with the same IDs were already imported into another organization in this cluster, and IDs must be unique: %s. Erase each of these users in one of the two organizations (domicile user delete --erase), complete the move, and invite them again", list)
 }

@@ -20,7 +20,7 @@ func TestCopy_doesNotReplaceItsDeletedOriginal(t *testing.T) {
 	two.log.MustApply(acme, &command.DeleteOrganization{})
 	wantError(t, "after this copy was made")(two.importArchive(old))
 	if !two.view().IsErased(acme, "bob") {
-		t.Error("the erasure is forgotten")
+		t.Error("the erasure record was lost")
 	}
 }
 
@@ -44,7 +44,7 @@ func TestMove_transfersErasureRecords(t *testing.T) {
 	us.moveTo(eu)
 	for c, want := range map[*cluster]bool{us: false, eu: true} {
 		if view := c.view(); view.IsErased(acme, "bob") != want || view.IsErasedIdentity(acme, "", "", "real-bob@acme.example") != want {
-			t.Errorf("region %s: want that the erasure is known: %t", c.Region.ID, want)
+			t.Errorf("region %s: wrong erasure state, want erased = %t", c.Region.ID, want)
 		}
 	}
 }
@@ -58,7 +58,7 @@ func TestMove_ofACopyDoesNotReplaceTheDeletedOriginal(t *testing.T) {
 	development.log.Advance(time.Minute)
 	wantError(t, "would prevent restoring it")(home.importArchive(development.finalArchive(home)))
 	if !home.view().IsErased(acme, "bob") {
-		t.Error("the erasure is forgotten")
+		t.Error("the erasure record was lost")
 	}
 }
 

@@ -83,13 +83,13 @@ func (s *Service) open(e *api.Envelope, kind string) ([]byte, error) {
 	case e.Format > formatVersion:
 		return nil, conflict("the archive is from a newer release; upgrade this cluster first")
 	case e.Format < 1 || e.Kind != kind:
-		return nil, directory.Errorf(directory.KindInvalid, "", "this is not the %s of an archive", kind)
+		return nil, directory.Errorf(directory.KindInvalid, "", "the input is not the %s of an archive", kind)
 	case e.For != clusterName(&local):
-		return nil, conflict("this was made for %s, and this cluster is %s", e.For, clusterName(&local))
+		return nil, conflict("the file was created for %s, but this cluster is %s", e.For, clusterName(&local))
 	}
 	box, err := s.Keyring.SharedBox(s.Identity, e.ToKey, e.FromKey)
 	if errors.Is(err, seal.ErrUnknownKey) {
-		return nil, conflict("this was made for a key that is not in the key ring; request the move again")
+		return nil, conflict("the file was encrypted for a key that is not in the key ring; request the move again")
 	}
 	sealed, decodeErr := encoding.DecodeString(e.Data)
 	if err != nil || decodeErr != nil {
@@ -111,5 +111,5 @@ func (s *Service) openJSON(e *api.Envelope, kind string, value any) error {
 }
 
 func damagedFileError() error {
-	return directory.Errorf(directory.KindInvalid, "", "the file is damaged or was changed; make it again")
+	return directory.Errorf(directory.KindInvalid, "", "the file is damaged or was modified; create it again")
 }

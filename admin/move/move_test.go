@@ -186,18 +186,18 @@ func TestMove_withinARegionAndBack(t *testing.T) {
 	}
 	o, _ := two.view().Organization(acme)
 	if hook, _ := two.view().Webhook(acme, "hook"); hook.Paused || hook.Cursor != o.EventsBefore(0) {
-		t.Errorf("a webhook that had missed nothing does not go on: %+v", hook)
+		t.Errorf("a webhook that was up to date did not resume after the move: %+v", hook)
 	}
 	for c, want := range map[*cluster]string{one: "organization.moved us/two", two: "organization.arrived us/one"} {
 		if last := slices.Collect(c.view().RegionAudit())[0]; last.Event+" "+last.Detail != want {
-			t.Errorf("the audit log says %+v, want %s", last, want)
+			t.Errorf("last audit entry = %+v, want %s", last, want)
 		}
 	}
 	wantError(t, "has moved to")(one.Propose(t.Context(), operator, &command.CreateOrganization{}))
 	two.log.MustApply(acme, &command.DeleteKey{ID: "key"})
 	two.moveTo(one)
 	if want := strings.Replace(fullDescription, "true true;", "false true;", 1); one.describe() != want {
-		t.Errorf("back, without its key: %s", one.describe())
+		t.Errorf("after moving back without the API key: %s", one.describe())
 	}
 }
 
@@ -208,7 +208,7 @@ func TestMove_toAnotherRegion(t *testing.T) {
 		t.Errorf("arrived: %s; %+v", eu.describe(), hook)
 	}
 	if messages := slices.Collect(eu.view().Messages()); len(messages) != 2 || messages[0].Kind != directory.MessageSetup || messages[1].Detail != directory.DetailArrived {
-		t.Errorf("the root user is locked out, or the owners are not told: %+v", messages)
+		t.Errorf("want a setup email for the root user and a notification for the owners, got %+v", messages)
 	}
 	for _, want := range []string{"https://eu.example.com/scim/v2/acme", "https://eu.example.com/signin-oidc/entra", "real token", "real client", "real key", "App"} {
 		if !slices.ContainsFunc(tasks, func(task api.MoveTask) bool { return task.Value == want }) {
@@ -228,12 +228,12 @@ func TestMove_toAnotherRegion(t *testing.T) {
 	}
 	var left bytes.Buffer
 	if must(0, us.view().Snapshot(&left)); strings.Contains(left.String(), "@acme.example") {
-		t.Error("the old region still has somebody's address")
+		t.Error("the old region still contains an email address")
 	}
 	us.log.Advance(401 * 24 * time.Hour)
 	us.log.MustApply(acme, &command.DropParts{})
 	if v := us.view(); state.Moves.Count(v)+state.Keys.Count(v)+state.Webhooks.Count(v) != 0 {
-		t.Error("the forwarding address stays for ever")
+		t.Error("the forwarding address never expires")
 	}
 }
 
@@ -255,15 +255,15 @@ func TestMove_isReportedInBothEventFeeds(t *testing.T) {
 		region, _ := read(one, api.Call{}, before)
 		own, next := read(one, owner, before)
 		if then, _ := read(one, owner, next); region != "organization.movedhttps://us.example.com" || own != region || !strings.Contains(then, "has moved") {
-			t.Errorf("the old cluster tells %q, to the organization %q, and then %q", region, own, then)
+			t.Errorf("old cluster: the region's feed has %q; the organization's feed has %q, followed by %q", region, own, then)
 		}
 		if got, _ := read(two, api.Call{}, ""); !strings.Contains(got, want) {
-			t.Errorf("the new cluster tells %q, want %q", got, want)
+			t.Errorf("new cluster: the feed has %q, want %q", got, want)
 		}
 		_, end := read(two, api.Call{}, "latest")
 		two.log.MustApply(acme, createUserCommand("new"))
 		if got, _ := read(two, api.Call{}, end); got != "user.created role.changed" {
-			t.Errorf("the feed goes on with %q", got)
+			t.Errorf("the feed continues with %q", got)
 		}
 	}
 }
@@ -369,7 +369,7 @@ func TestArchive_sendsOnlyChangedParts(t *testing.T) {
 	wantError(t, "import the earlier archive")(two.importArchive(rest))
 	must(two.importArchive(first))
 	if arrival := must(two.importArchive(rest)); arrival.Users != 10_000 || two.view().PendingArchiveBytes() != 0 {
-		t.Errorf("%+v, and %d bytes still wait", arrival, two.view().PendingArchiveBytes())
+		t.Errorf("%+v, and %d bytes are still staged", arrival, two.view().PendingArchiveBytes())
 	}
 }
 
@@ -406,7 +406,7 @@ func TestArchive_rejectsInvalidOrConflictingImports(t *testing.T) {
 		archive := one.finalArchive(two)
 		change(two, &archive[0])
 		if wantError(t, want)(two.importArchive(archive)); two.describe() != "nothing" {
-			t.Errorf("%s: it arrived", want)
+			t.Errorf("%s: the organization was imported", want)
 		}
 	}
 }
@@ -425,11 +425,11 @@ func TestCopy_containsNoRealData(t *testing.T) {
 	}
 	var all bytes.Buffer
 	if must(0, test.view().Snapshot(&all)); strings.Contains(all.String(), "real") || strings.Contains(all.String(), "acme.example") {
-		t.Errorf("the copy has something real: %q", all.String())
+		t.Errorf("the copy contains real data: %q", all.String())
 	}
 }
 
-var update = flag.Bool("update", false, "write the golden archive of the newest format and level, unless it is there")
+var update = flag.Bool("update", false, "write the golden archive for the newest format and level, if it does not exist")
 
 // Archives from every release can be imported, even after the key ring is rotated. The key ring in testdata was
 // generated only for these archives.
@@ -449,7 +449,7 @@ func TestArchive_golden(t *testing.T) {
 	}
 	files := must(filepath.Glob("testdata/*.archive"))
 	if !slices.Contains(files, newest) {
-		t.Errorf("there is no %s: run with -update", newest)
+		t.Errorf("%s does not exist; run with -update", newest)
 	}
 	for _, file := range files {
 		two := destination()
@@ -469,7 +469,7 @@ func FuzzEnvelope(f *testing.F) {
 		var e api.Envelope
 		_ = json.Unmarshal(line, &e) // a partly decoded envelope is tested too
 		if content, err := s.open(&e, e.Kind); err == nil && (string(content) != "content" || !bytes.Equal(associatedData(&e), associatedData(good))) {
-			t.Errorf("%+v opens", e)
+			t.Errorf("a modified envelope was opened: %+v", e)
 		}
 	})
 }

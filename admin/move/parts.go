@@ -48,7 +48,7 @@ type chunker struct {
 // Write implements io.Writer.
 func (c *chunker) Write(p []byte) (int, error) {
 	if c.size += len(p); c.size > directory.MaxArchiveBytes {
-		return 0, directory.Errorf(directory.KindTooLarge, "", "an archive has at most %d MiB", directory.MaxArchiveBytes>>20)
+		return 0, directory.Errorf(directory.KindTooLarge, "", "an archive must be at most %d MiB", directory.MaxArchiveBytes>>20)
 	}
 	hash, from := c.hash, 0
 	for i, b := range p {

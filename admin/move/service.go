@@ -50,7 +50,7 @@ func (s *Service) parseDestination(d api.Destination) (directory.Cluster, error)
 	_, keyErr := s.Keyring.SharedBox(s.Identity, s.localCluster().Key, d.Key)
 	switch {
 	case keyErr != nil || d.Region == "" || d.Name == "" || d.Cluster == "" || hostOf(d.URL) == "" || hostOf(d.LoginURL) == "":
-		return c, directory.Errorf(directory.KindInvalid, "", "this is not a destination as the other cluster gives it")
+		return c, directory.Errorf(directory.KindInvalid, "", "invalid destination; use the description exactly as the destination cluster returns it")
 	case d.Cluster == s.Identity.Cluster:
 		return c, conflict("the destination is this cluster")
 	}
@@ -65,7 +65,7 @@ func hostOf(address string) string {
 	return ""
 }
 
-var errQuiet = conflict("the region is in quiet mode and may be a drill, so it takes no part in moves")
+var errQuiet = conflict("moves are disabled while the region is in quiet mode, because it may have been restored for a drill")
 
 func conflict(format string, args ...any) error {
 	return directory.Errorf(directory.KindConflict, "", format, args...)

@@ -68,7 +68,7 @@ func (s *Service) request(ctx context.Context, call api.Call, in api.Destination
 	}
 	return s.transition(ctx, call, command.StepMove{To: directory.MoveRequested, Destination: to}, func(move *directory.Move) error {
 		if move.State != directory.MoveNone && move.State != directory.MoveArrived && move.Other != to {
-			return conflict("a move to %s is under way; cancel it first", clusterName(&move.Other))
+			return conflict("a move to %s is in progress; cancel it first", clusterName(&move.Other))
 		}
 		return nil
 	})
@@ -86,11 +86,11 @@ func (s *Service) consent(ctx context.Context, call api.Call, in api.MoveConsent
 	}
 	if call.Authority != api.Owner || !strings.HasPrefix(origin, directory.ActorUserPrefix) {
 		return api.MoveStatus{}, directory.Errorf(directory.KindForbidden, "",
-			"only an owner of the organization can consent, or a key that an owner created; not the operator, or a key that the operator created")
+			"consent must come from an owner of the organization or an API key that an owner created, not from the operator or the operator's API keys")
 	}
 	return s.transition(ctx, call, command.StepMove{To: directory.MoveConsented}, func(move *directory.Move) error {
 		if move.State > directory.MoveConsented || move.Other.Region.ID != in.Region {
-			return conflict("no move to region %q waits for consent", in.Region)
+			return conflict("no move to region %q is awaiting consent", in.Region)
 		}
 		return nil
 	})
@@ -99,7 +99,7 @@ func (s *Service) consent(ctx context.Context, call api.Call, in api.MoveConsent
 func (s *Service) cancel(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
 	_, err := s.transition(ctx, call, command.StepMove{To: directory.MoveNone}, func(move *directory.Move) error {
 		if move.State == directory.MoveFrozen {
-			return conflict("the organization is frozen and may have arrived already; only the operator can unfreeze it")
+			return conflict("the organization is frozen and may already have been imported at the destination; only the operator can unfreeze it")
 		}
 		return nil
 	})
@@ -129,9 +129,9 @@ func (s *Service) finish(ctx context.Context, call api.Call, in api.Envelope) (a
 	return s.transition(ctx, call, command.StepMove{To: directory.MoveLeft, Slug: got.Slug}, func(move *directory.Move) error {
 		switch {
 		case in.Organization != call.Organization:
-			return conflict("the receipt is of another organization")
+			return conflict("the receipt belongs to another organization")
 		case in.FromKey != move.Other.Key || got.Frozen != move.Frozen:
-			return conflict("the organization was unfrozen after this archive was made, so it may be in both clusters; delete it in the other one, and move it again")
+			return conflict("the organization was unfrozen after this archive was created, so it may exist in both clusters; delete it in the destination cluster and move it again")
 		}
 		return nil
 	})

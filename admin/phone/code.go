@@ -52,7 +52,7 @@ func (c *challenge) hashCode(code string) directory.Hash {
 // to Confirm.
 func (s *Service) SendCode(ctx context.Context, call api.Call) (sealed string, sent api.PhoneCode, err error) {
 	if s.Sender == nil {
-		return "", sent, directory.Errorf(directory.KindConflict, "", "this region cannot send codes to telephones: its operator has set up no way to")
+		return "", sent, directory.Errorf(directory.KindConflict, "", "this region cannot send confirmation codes because its operator has not configured text messages")
 	}
 	n, err := s.lookupNumber(ctx, call)
 	if err != nil {
@@ -61,14 +61,14 @@ func (s *Service) SendCode(ctx context.Context, call api.Call) (sealed string, s
 	number := n.NumberToConfirm()
 	switch {
 	case number == "" && n.Number != "":
-		return "", sent, directory.Errorf(directory.KindConflict, "", "your telephone number is confirmed already")
+		return "", sent, directory.Errorf(directory.KindConflict, "", "your phone number is already confirmed")
 	case number == "":
-		return "", sent, directory.Errorf(directory.KindConflict, "", "there is no telephone number to confirm: set one first")
+		return "", sent, directory.Errorf(directory.KindConflict, "", "there is no phone number to confirm; set one first")
 	}
 	if err := s.countAttempt(ctx, maxCodes, codeWindow, "sent", call.Organization, call.User); err != nil {
 		if directory.KindOf(err) == directory.KindTooLarge {
 			s.sent.WithLabelValues(codeLimited).Inc()
-			return "", sent, rateLimitError(codeWindow, "you asked for too many codes; ask again in an hour")
+			return "", sent, rateLimitError(codeWindow, "too many codes requested; try again in an hour")
 		}
 		return "", sent, err
 	}
@@ -88,7 +88,7 @@ func (s *Service) SendCode(ctx context.Context, call api.Call) (sealed string, s
 // formatMessage returns the text of the message that contains code. It omits the organization's name, because owners
 // choose that name and could use it to send arbitrary text to any phone number.
 func (s *Service) formatMessage(code string) string {
-	return fmt.Sprintf("%s %s confirms this telephone number at %s. The code works for %d minutes. Give it to nobody.",
+	return fmt.Sprintf("%s %s is your code to confirm this phone number at %s. It expires in %d minutes. Do not share it.",
 		code[:codeDigits/2], code[codeDigits/2:], s.loginHost, int(CodeTTL.Minutes()))
 }
 
@@ -105,7 +105,7 @@ func (s *Service) send(ctx context.Context, m Message) error {
 		return ErrInvalidNumber
 	}
 	s.sent.WithLabelValues(codeFailed).Inc()
-	s.Logger.WarnContext(ctx, "code to a telephone failed", slog.Any("error", err))
+	s.Logger.WarnContext(ctx, "cannot send phone confirmation code", slog.Any("error", err))
 	return directory.Unavailable(time.Minute, nil, "the code could not be sent; try again in a minute")
 }
 
@@ -119,7 +119,7 @@ func (s *Service) Confirm(ctx context.Context, call api.Call, sealed string, in 
 		return r
 	}, in.Code)
 	if len(code) != codeDigits || strings.Trim(code, "0123456789") != "" {
-		return api.OwnPhone{}, directory.Errorf(directory.KindInvalid, "code", "a code has %d digits", codeDigits)
+		return api.OwnPhone{}, directory.Errorf(directory.KindInvalid, "code", "the code must have %d digits", codeDigits)
 	}
 	c, ok := s.openChallenge(call, sealed)
 	if !ok || s.Now().Unix() >= c.Expires {
@@ -127,19 +127,19 @@ func (s *Service) Confirm(ctx context.Context, call api.Call, sealed string, in 
 	}
 	if err := s.countAttempt(ctx, maxAttempts, CodeTTL+clockSkewMargin, "tried", c.ID); err != nil {
 		if directory.KindOf(err) == directory.KindTooLarge {
-			return api.OwnPhone{}, rateLimitError(time.Second, "this code was tried too often; ask for a new one")
+			return api.OwnPhone{}, rateLimitError(time.Second, "too many attempts with this code; request a new one")
 		}
 		return api.OwnPhone{}, err
 	}
 	if !seal.EqualHash(c.hashCode(code), directory.Hash(c.Code)) {
-		return api.OwnPhone{}, directory.Errorf(directory.KindInvalid, "code", "this code is wrong")
+		return api.OwnPhone{}, directory.Errorf(directory.KindInvalid, "code", "the code is incorrect")
 	}
 	n, err := s.lookupNumber(ctx, call)
 	if err != nil {
 		return api.OwnPhone{}, err
 	}
 	if c.Number != n.Own && c.Number != n.Provided {
-		return api.OwnPhone{}, directory.Errorf(directory.KindConflict, "", "your telephone number changed since the code was sent; ask for a new one")
+		return api.OwnPhone{}, directory.Errorf(directory.KindConflict, "", "your phone number has changed since the code was sent; request a new code")
 	}
 	_, err = s.Propose(ctx, call, &command.ConfirmPhone{
 		User: directory.ResourceID(call.User), Number: c.Number, Challenge: seal.HashToken("telephone challenge " + c.ID),

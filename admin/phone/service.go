@@ -32,7 +32,7 @@ type Sender interface {
 }
 
 // ErrInvalidNumber is returned if a phone number cannot receive text messages.
-var ErrInvalidNumber error = directory.Errorf(directory.KindInvalid, "number", "no message can be sent to this telephone number")
+var ErrInvalidNumber error = directory.Errorf(directory.KindInvalid, "number", "no message can be sent to this phone number")
 
 // Deps holds the dependencies of a Service. All fields are required unless noted otherwise.
 type Deps struct {
@@ -69,7 +69,7 @@ func New(deps Deps) *Service {
 		Deps: deps, box: deps.Keyring.Box("telephone code", deps.Identity.Region, deps.Identity.Cluster),
 		sent: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "domicile_phone_codes_total",
-			Help: "Codes to confirm telephone numbers, by outcome: sent, failed, refused (no message can be sent to the number) or limited (the person asked too often).",
+			Help: "Confirmation codes for phone numbers, by outcome: sent, failed, refused (the number cannot receive messages) or limited (the user requested too many codes).",
 		}, []string{"outcome"}),
 	}
 	for _, outcome := range []string{codeSent, codeFailed, codeRefused, codeLimited} {
@@ -118,7 +118,7 @@ func (s *Service) SetNumber(ctx context.Context, call api.Call, choice api.Phone
 	}
 	if n.MayChange && n.MustConfirm && s.Sender == nil {
 		return api.OwnPhone{}, directory.Errorf(directory.KindConflict, "",
-			"your organization wants a new telephone number confirmed, and this region cannot send codes to telephones: its operator has set up no way to")
+			"your organization requires new phone numbers to be confirmed, but this region's operator has not configured text messages")
 	}
 	return s.saveNumber(ctx, call, number)
 }

@@ -93,13 +93,13 @@ func (h *harness) requestCode(user, to string) (challenge, code string) {
 	h.Helper()
 	challenge, sent, err := h.SendCode(h.Context(), callAs(user))
 	if err != nil || sent.Number != to {
-		h.Fatalf("a code for %s: %+v, %v", user, sent, err)
+		h.Fatalf("requesting a code for %s: %+v, %v", user, sent, err)
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	last := h.messages[len(h.messages)-1]
 	if last.To != to || !strings.Contains(last.Text, last.Code[:4]+" "+last.Code[4:]) || !strings.Contains(last.Text, "login.eu.example") || len(last.Text) > 160 {
-		h.Fatalf("the message is %+v", last)
+		h.Fatalf("unexpected message %+v", last)
 	}
 	return challenge, last.Code
 }
@@ -135,9 +135,9 @@ func TestService_newNumberRequiresConfirmation(t *testing.T) {
 		t.Fatalf("%+v, %v", n, err)
 	}
 	_, err = h.confirm("ada", challenge, code)
-	wantError(t, "the code again", err, directory.KindReplayed, "already used")
+	wantError(t, "reused code", err, directory.KindReplayed, "already used")
 	if n, err := h.ResetNumber(t.Context(), callAs("ada")); err != nil || n.Number != provided || !n.Confirmed || n.Own != "" {
-		t.Errorf("taken back: %+v, %v", n, err)
+		t.Errorf("after resetting the number: %+v, %v", n, err)
 	}
 }
 
@@ -149,7 +149,7 @@ func TestService_invitedUserCanAlwaysSetNumber(t *testing.T) {
 		t.Errorf("%+v, %v", n, err)
 	}
 	_, err = h.SetNumber(t.Context(), callAs("ada"), api.PhoneChoice{Number: own})
-	wantError(t, "somebody provisioned", err, directory.KindForbidden, "identity provider keeps")
+	wantError(t, "provisioned user", err, directory.KindForbidden, "identity provider keeps")
 }
 
 // Confirm rejects malformed codes, missing or damaged challenges, other users' codes, and outdated codes.
@@ -161,11 +161,11 @@ func TestConfirm_rejectsInvalidCodes(t *testing.T) {
 		kind                  directory.Kind
 		part                  string
 	}{
-		"no code":              {"ada", challenge, "", directory.KindInvalid, "8 digits"},
-		"letters":              {"ada", challenge, "1234567a", directory.KindInvalid, "8 digits"},
-		"without a challenge":  {"ada", "", code, directory.KindConflict, "the code has expired"},
-		"a broken challenge":   {"ada", challenge[:len(challenge)-2], code, directory.KindConflict, "the code has expired"},
-		"somebody else's code": {"alan", challenge, code, directory.KindConflict, "the code has expired"},
+		"no code":             {"ada", challenge, "", directory.KindInvalid, "8 digits"},
+		"letters":             {"ada", challenge, "1234567a", directory.KindInvalid, "8 digits"},
+		"without a challenge": {"ada", "", code, directory.KindConflict, "the code has expired"},
+		"a broken challenge":  {"ada", challenge[:len(challenge)-2], code, directory.KindConflict, "the code has expired"},
+		"another user's code": {"alan", challenge, code, directory.KindConflict, "the code has expired"},
 	} {
 		_, err := h.confirm(test.user, test.challenge, test.code)
 		wantError(t, name, err, test.kind, test.part)
@@ -178,7 +178,7 @@ func TestConfirm_rejectsInvalidCodes(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err := h.confirm("ada", ownChallenge, ownCode)
-	wantError(t, "another number meanwhile", err, directory.KindConflict, "changed since")
+	wantError(t, "number changed after the code was sent", err, directory.KindConflict, "changed since")
 	h.Advance(phone.CodeTTL)
 	_, err = h.confirm("ada", challenge, code)
 	wantError(t, "too late", err, directory.KindConflict, "the code has expired")
@@ -195,7 +195,7 @@ func TestConfirm_limitsAttempts(t *testing.T) {
 	for range 20 {
 		wg.Go(func() {
 			if _, err := h.confirm("ada", challenge, wrong); err == nil {
-				t.Error("a wrong code was taken")
+				t.Error("a wrong code was accepted")
 			}
 		})
 	}
@@ -225,7 +225,7 @@ func TestConfirm_acceptsConcurrentCodeOnce(t *testing.T) {
 		}
 	}
 	if accepted != 1 {
-		t.Errorf("the code was taken %d times", accepted)
+		t.Errorf("the code was accepted %d times, want 1", accepted)
 	}
 }
 
@@ -245,18 +245,18 @@ func TestSendCode_reportsFailingOrMissingSender(t *testing.T) {
 	h := newHarness(t, directory.PhonePolicy{MayChange: true, MustConfirm: true})
 	h.sendErr = errors.New("the line is dead")
 	_, _, err := h.SendCode(t.Context(), callAs("ada"))
-	wantError(t, "a dead line", err, directory.KindUnavailable, "could not be sent")
+	wantError(t, "sender fails", err, directory.KindUnavailable, "could not be sent")
 	h.sendErr = phone.ErrInvalidNumber
 	_, _, err = h.SendCode(t.Context(), callAs("ada"))
-	wantError(t, "a number that is none", err, directory.KindInvalid, "no message can be sent")
+	wantError(t, "invalid number", err, directory.KindInvalid, "no message can be sent")
 	if logs := h.logs.String(); !strings.Contains(logs, "the line is dead") || strings.Contains(logs, provided[1:]) {
-		t.Errorf("the log says\n%s", logs)
+		t.Errorf("unexpected log output:\n%s", logs)
 	}
 	h.Service = h.newService(nil)
 	_, _, err = h.SendCode(t.Context(), callAs("ada"))
 	wantError(t, "no sender", err, directory.KindConflict, "no way to")
 	_, err = h.SetNumber(t.Context(), callAs("ada"), api.PhoneChoice{Number: own})
-	wantError(t, "a number that could never count", err, directory.KindConflict, "no way to")
+	wantError(t, "new number that cannot be confirmed", err, directory.KindConflict, "no way to")
 	if n, err := h.Get(t.Context(), callAs("ada")); err != nil || n.Own != "" {
 		t.Errorf("%+v, %v", n, err)
 	}

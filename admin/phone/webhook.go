@@ -26,7 +26,7 @@ type Webhook struct {
 func NewWebhook(address string, secret seal.Secret, client *egress.Client, now func() time.Time) (*Webhook, error) {
 	key, err := webhook.ParseKey(secret)
 	if err != nil {
-		return nil, fmt.Errorf("the telephone webhook: %w", err)
+		return nil, fmt.Errorf("phone webhook secret: %w", err)
 	}
 	return &Webhook{url: address, key: key, client: client.HTTP(), now: now}, nil
 }
@@ -60,7 +60,7 @@ func (w *Webhook) Send(ctx context.Context, m Message) error {
 func (w *Webhook) sendOnce(ctx context.Context, id string, body []byte) (retry bool, err error) {
 	resp, err := webhook.Post(ctx, w.client, w.url, []webhook.Key{w.key}, w.now(), webhook.Payload{ID: id, Body: body})
 	if err != nil {
-		return ctx.Err() == nil, fmt.Errorf("telephone webhook: %w", err)
+		return ctx.Err() == nil, fmt.Errorf("phone webhook: %w", err)
 	}
 	switch code := resp.Status; {
 	case code >= 200 && code < 300:
@@ -69,6 +69,6 @@ func (w *Webhook) sendOnce(ctx context.Context, id string, body []byte) (retry b
 		return false, ErrInvalidNumber
 	default:
 		temporary := code >= 500 || code == http.StatusTooManyRequests || code == http.StatusRequestTimeout
-		return temporary, fmt.Errorf("telephone webhook: %w", &egress.StatusError{Code: code})
+		return temporary, fmt.Errorf("phone webhook: %w", &egress.StatusError{Code: code})
 	}
 }

@@ -71,7 +71,7 @@ func TestWebhook_handlesReceiverFailures(t *testing.T) {
 		want    error
 	}{
 		"no such number": {respondWith(http.StatusUnprocessableEntity), false, phone.ErrInvalidNumber},
-		"not our secret": {respondWith(http.StatusUnauthorized), false, nil},
+		"wrong secret":   {respondWith(http.StatusUnauthorized), false, nil},
 		"moved":          {respondWith(http.StatusTemporaryRedirect), false, nil},
 		"busy":           {respondWith(http.StatusTooManyRequests), true, nil},
 		"broken":         {respondWith(http.StatusInternalServerError), true, nil},
@@ -88,11 +88,11 @@ func TestWebhook_handlesReceiverFailures(t *testing.T) {
 			defer cancel()
 			err := newWebhook(t, server.URL+"/?key=hidden", secret).Send(ctx, phone.Message{ID: "one", To: own, Code: "12345678"})
 			if err == nil || test.want != nil && !errors.Is(err, test.want) || (requests.Load() > 1) != test.retried {
-				t.Errorf("%v after %d tries", err, requests.Load())
+				t.Errorf("%v after %d attempts", err, requests.Load())
 			}
 			for _, canary := range []string{"hidden", own, "12345678"} {
 				if strings.Contains(err.Error(), canary) {
-					t.Errorf("the error says %q: %v", canary, err)
+					t.Errorf("the error contains %q: %v", canary, err)
 				}
 			}
 		})
@@ -102,7 +102,7 @@ func TestWebhook_handlesReceiverFailures(t *testing.T) {
 func TestNewWebhook_rejectsInvalidSecret(t *testing.T) {
 	for _, secret := range []string{"", "short", "whsec_", "not base64 at all, and long enough"} {
 		if _, err := phone.NewWebhook("https://sms.example", seal.NewSecret(secret), egress.New(egress.Config{}), time.Now); err == nil {
-			t.Errorf("%q is taken", secret)
+			t.Errorf("secret %q was accepted", secret)
 		}
 	}
 }

@@ -10,7 +10,7 @@ import (
 )
 
 // reasonMayBeOutdated explains why a deleted connection or webhook is restored only if it is selected.
-const reasonMayBeOutdated = "this may have been disabled, or its secret replaced, before it was deleted"
+const reasonMayBeOutdated = "this may have been disabled or had its secret replaced before it was deleted"
 
 func (p *planner) restoreConnections() {
 	for old := range p.then.Connections() {
@@ -26,7 +26,7 @@ func (p *planner) restoreConnections() {
 		case !old.SameClient(current):
 			put := connectionFields(old)
 			put.ExpectVersion = current.Version
-			p.applyStep(connectionStep(changeRevert, old, &put).requireOptIn("this connection is that of another client by now"))
+			p.applyStep(connectionStep(changeRevert, old, &put).requireOptIn("this connection now uses a different client"))
 		default:
 			p.restoreConnection(old, current)
 		}

@@ -11,7 +11,7 @@ import (
 // restoreCredentials plans steps for revoked API keys, SCIM tokens and SCIM clients. Each is restored only if it is
 // selected.
 func (p *planner) restoreCredentials() {
-	const reason = "this was revoked or replaced"
+	const reason = "this credential was revoked or replaced"
 	id, at := p.now.Record().ID, p.now.region.At()
 	for old := range p.then.SCIMClients() {
 		if _, exists := p.now.SCIMClient(old.ID); !exists {

@@ -39,15 +39,15 @@ func TestDelete_isUndoneWithoutLoss(t *testing.T) {
 		before, audit := w.describe(), slices.Collect(w.organization().AuditFrom(0))
 		w.delete()
 		if done := w.restore(in); len(done.Doubts) != 0 {
-			t.Errorf("it doubts %q", done.Doubts)
+			t.Errorf("unexpected warnings: %q", done.Doubts)
 		}
 		w.wantState(before)
 		after := slices.Collect(w.organization().AuditFrom(0))
 		if len(after) != len(audit)+1 || after[len(audit)-1].Hash() != audit[len(audit)-1].Hash() {
-			t.Errorf("the audit log has %d rows, and had %d", len(after), len(audit))
+			t.Errorf("the audit log has %d rows, and had %d before the deletion", len(after), len(audit))
 		}
 		if held, ok := w.organization().Credentials("ann@acme.example"); !ok || len(held.Links) != 1 {
-			t.Error("the invitation's link is gone")
+			t.Error("the invitation link is missing")
 		}
 		w.MustApply(acme, createUserCommand("next", directory.SourceSCIM)) // The restored organization is not frozen.
 	}
@@ -85,13 +85,13 @@ func TestRecover_expiresFeedCursorAtLogEntry(t *testing.T) {
 	feed, want := events.New(w.Ledger), events.ReadOptions{Size: 1000, Logs: true}
 	page, err := feed.ReadAfter(t.Context(), asOperator, directory.EventPosition{}, want)
 	if err != nil || page.Events[len(page.Events)-1].Log == nil {
-		t.Fatalf("the feed does not end with a row of a log: %v", err)
+		t.Fatalf("the feed does not end with a log entry: %v", err)
 	}
 	w.applyAsIdP(&command.DeleteUser{ID: "bob"})
 	w.delete()
 	w.restore(api.Recovery{})
 	if _, err := feed.ReadAfter(t.Context(), asOperator, page.Next, want); directory.KindOf(err) != directory.KindGone {
-		t.Errorf("reading on gives %v", err)
+		t.Errorf("continuing the feed returned %v", err)
 	}
 }
 
@@ -102,7 +102,7 @@ func TestDelete_copyHasNoOtherOrganization(t *testing.T) {
 	w.delete()
 	content, err := os.ReadFile(w.copyFiles()[0])
 	if err != nil || bytes.Contains(content, []byte("marker")) || !bytes.Contains(content, []byte("ann@acme.example")) {
-		t.Errorf("the copy has %q, %v", content, err)
+		t.Errorf("the copy contains %q, %v", content, err)
 	}
 	if backups, err := w.list(t.Context(), asOperator, api.None{}); err != nil || len(backups.Backups) != 0 {
 		t.Errorf("the backups are %v, %v", backups, err)
@@ -117,7 +117,7 @@ func TestDelete_rejectsWritesWhileTheCopyIsSaved(t *testing.T) {
 		return view.Snapshot(to)
 	}
 	if w.delete(); directory.KindOf(refusal) != directory.KindUnavailable {
-		t.Errorf("a write got %v", refusal)
+		t.Errorf("a write returned %v", refusal)
 	}
 }
 
@@ -196,16 +196,16 @@ func TestDelete_withoutACopyKeepsSecurityChanges(t *testing.T) {
 			w.tightenSecurity()
 			w.MustApply(acme, createUserCommand("late", directory.SourceSCIM))
 			if remove(w); len(w.copyFiles()) != 0 {
-				t.Errorf("there is %q", w.copyFiles())
+				t.Errorf("unexpected copies: %q", w.copyFiles())
 			}
 			if _, err := w.recover(t.Context(), asOperator, api.Recovery{}); err == nil {
-				t.Error("it was restored without a backup")
+				t.Error("the organization was restored without a backup")
 			}
 			done := w.restore(api.Recovery{Backup: backup})
 			w.wantHeldBack(done, "cat", "entra", "hook", "sign_in.require_sso", "token", "withheld_attributes:title")
 			for _, want := range []string{"group memberships", "connection https://login.example/1", "webhook App", "are missing: 1", "taken them over: 1"} {
 				if !strings.Contains(strings.Join(done.Doubts, "\n"), want) {
-					t.Errorf("no doubt about %q in %q", want, done.Doubts)
+					t.Errorf("no warning about %q in %q", want, done.Doubts)
 				}
 			}
 			w.restore(api.Recovery{Backup: backup, Also: heldBackIDs(done)})
@@ -219,7 +219,7 @@ func TestDelete_atLevelNineHoldsBackUncertainItems(t *testing.T) {
 	w.changeWebhook(func(h *command.PutWebhook) { h.Attributes = []string{"title"} })
 	before, name := w.describe(), w.backup()
 	if w.delete(); len(w.copyFiles()) != 0 {
-		t.Errorf("there is %q", w.copyFiles())
+		t.Errorf("unexpected copies: %q", w.copyFiles())
 	}
 	done := w.restore(api.Recovery{Backup: name})
 	w.wantHeldBack(done, "cat", "entra", "hook", "sign_in.require_sso", "withheld_attributes:title")
@@ -235,7 +235,7 @@ func TestRecover_failsIfTheCopyIsUnreadable(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := w.recover(t.Context(), asOperator, api.Recovery{Backup: name}); directory.KindOf(err) != directory.KindConflict || w.organization() != nil {
-		t.Errorf("it gives %v", err)
+		t.Errorf("recover returned %v", err)
 	}
 }
 
@@ -276,7 +276,7 @@ func TestDelete_warnsWhyThereIsNoCopy(t *testing.T) {
 	w.Logger = slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelWarn}))
 	w.Write = func(io.Writer, *state.View) error { return errors.New("no space left") }
 	if w.delete(); !strings.Contains(log.String(), "organization=acme") || !strings.Contains(log.String(), "no space left") {
-		t.Errorf("the log has %q", log.String())
+		t.Errorf("unexpected log output: %q", log.String())
 	}
 }
 
@@ -287,7 +287,7 @@ func TestRecover_requiresABackupIfTheCopyExpired(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := w.recover(t.Context(), asOperator, api.Recovery{}); err == nil || !strings.Contains(err.Error(), "name a backup") {
-		t.Errorf("it gives %v", err)
+		t.Errorf("recover returned %v", err)
 	}
 }
 

@@ -33,11 +33,11 @@ func findDeleted(view *state.View, name string) (*directory.Tombstone, error) {
 	_, slugExists := view.OrganizationBySlug(name)
 	switch tombstone := view.Tombstone(id); {
 	case exists(id) || slugExists && tombstone.Deleted == 0:
-		return nil, directory.Errorf(directory.KindInvalid, "backup", "the organization is not deleted; name a backup to restore it from")
+		return nil, directory.Errorf(directory.KindInvalid, "backup", "the organization is not deleted; specify a backup to restore it from")
 	case tombstone.Deleted == 0:
 		return nil, ledger.OrganizationNotFound(id)
 	case tombstone.Copy == "":
-		return nil, directory.Errorf(directory.KindConflict, "backup", "no copy was saved when the organization was deleted; name a backup to restore it from")
+		return nil, directory.Errorf(directory.KindConflict, "backup", "no copy was saved when the organization was deleted; specify a backup to restore it from")
 	default:
 		return tombstone, nil
 	}
@@ -66,7 +66,7 @@ func (r *recovery) undelete(ctx, readCtx context.Context, then orgView, now *sta
 		return r.recreate(ctx, fork, o, now)
 	}
 	if len(r.Parts) > 0 {
-		return nil, directory.Errorf(directory.KindInvalid, "parts", "a deleted organization comes back whole, not in part")
+		return nil, directory.Errorf(directory.KindInvalid, "parts", "a deleted organization can only be restored in full")
 	}
 	if err := checkBackupUsable(then, tombstone); err != nil {
 		return nil, err
@@ -92,7 +92,7 @@ func (r *recovery) openCopy(ctx context.Context, then orgView, t *directory.Tomb
 		return orgView{}, false, nil
 	case kind == directory.KindConflict, err == nil && saved.region.Seq() < t.Frozen:
 		return orgView{}, false, directory.Errorf(directory.KindConflict, "backup",
-			"%s, the copy of the deleted organization, cannot be read; try again, or move the file away to restore without it", file.Name)
+			"cannot read %s, the copy of the deleted organization; try again, or move the file elsewhere to restore without it", file.Name)
 	}
 	return saved, err == nil, err
 }
@@ -143,7 +143,7 @@ func (r *recovery) recreate(ctx context.Context, fork *state.State, o *state.Org
 		{Field: "deleted", Current: "true", New: "false"}, {Field: "active_users", Current: "0", New: strconv.Itoa(r.result.Gain)},
 	}}, outcomeDone, "")
 	for _, name := range lost {
-		r.recordStep(api.RecoveryStep{Part: "settings", Change: changeRestore, ID: name, Name: name}, outcomeRefused, "another organization has this name now")
+		r.recordStep(api.RecoveryStep{Part: "settings", Change: changeRestore, ID: name, Name: name}, outcomeRefused, "another organization now uses this name")
 	}
 	for _, key := range orphans {
 		step := api.RecoveryStep{Part: "credentials", Change: changeRestore, ID: string(key.ID), Name: key.Name, Widens: true, Fields: []api.RecoveryField{
@@ -152,11 +152,11 @@ func (r *recovery) recreate(ctx context.Context, fork *state.State, o *state.Org
 		if slices.Contains(r.Also, step.ID) {
 			r.recordStep(step, outcomeDone, "")
 		} else {
-			r.recordStep(step, outcomeHeldBack, "the key that created it was revoked after the deletion")
+			r.recordStep(step, outcomeHeldBack, "the API key that created it was revoked after the organization was deleted")
 		}
 	}
 	for _, name := range missing {
-		r.recordStep(api.RecoveryStep{Part: "settings", Change: changeRestore, ID: name, Name: name}, outcomeSkipped, "the region no longer has this role or plan")
+		r.recordStep(api.RecoveryStep{Part: "settings", Change: changeRestore, ID: name, Name: name}, outcomeSkipped, "this role or plan no longer exists in the region")
 	}
 	return now, nil
 }
@@ -165,7 +165,7 @@ func (r *recovery) recreate(ctx context.Context, fork *state.State, o *state.Org
 // IDs as its original, so their backups could be confused.
 func checkSameOrigin(then, now *state.Organization) error {
 	if then.IsTestCopy() != now.IsTestCopy() {
-		return directory.Errorf(directory.KindConflict, "backup", "a test copy and its original cannot be restored from each other; name a newer backup")
+		return directory.Errorf(directory.KindConflict, "backup", "a test copy and its original cannot be restored from each other's backups; specify a newer backup")
 	}
 	return nil
 }

@@ -28,7 +28,7 @@ func (w *world) restore(in api.Recovery) api.Recovered {
 	}
 	for _, step := range done.Steps {
 		if step.Outcome == outcomeRefused || step.Outcome == outcomeDone && len(step.Fields) == 0 {
-			w.t.Errorf("refused, or without fields: %+v", step)
+			w.t.Errorf("step was rejected or has no fields: %+v", step)
 		}
 	}
 	if err := w.view().Check(); err != nil {
@@ -56,7 +56,7 @@ func heldBackIDs(done api.Recovered) (ids []string) {
 func (w *world) wantHeldBack(done api.Recovered, want ...string) {
 	w.t.Helper()
 	if got := heldBackIDs(done); !slices.Equal(got, want) {
-		w.t.Errorf("waiting steps are %q, want %q", got, want)
+		w.t.Errorf("held-back steps = %q, want %q", got, want)
 	}
 }
 

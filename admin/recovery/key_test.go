@@ -28,7 +28,7 @@ func TestRecover_apiKeyKeepsItsPermissionsAndCreator(t *testing.T) {
 	for id, changesOwners := range map[directory.KeyID]bool{"existing": true, "new": false} {
 		key, ok := w.view().Key(acme, id)
 		if !ok || slices.Contains(key.EffectivePermissions(), "owners:write") != changesOwners || w.view().CreatorsOf(key)[0] != "user:cat" {
-			t.Errorf("key %s came back as %+v", id, key)
+			t.Errorf("API key %s was restored as %+v", id, key)
 		}
 	}
 }

@@ -44,7 +44,7 @@ func (p *planner) restoreDeletedUser(deleted *directory.DeletedUser, deprovision
 }
 
 func (p *planner) restoreInvitedUser(old, current *directory.User) {
-	const reasonAddressChanged = "this user has another address now"
+	const reasonAddressChanged = "this user now has a different email address"
 	switch {
 	case old.UserNameKey != current.UserNameKey:
 		move := &command.MoveUser{ID: old.ID, ExpectVersion: current.Version, UserFields: command.FieldsOf(old).WithActive(current.Active)}

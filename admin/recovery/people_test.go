@@ -26,12 +26,12 @@ func TestRecover_userAdoptedAndDeletedByIdPStaysDeleted(t *testing.T) {
 				w.MustApply(acme, &command.DeleteOrganization{})
 			}
 			if w.wantHeldBack(w.restore(api.Recovery{Backup: name}), "ann"); w.user("ann").Active {
-				t.Error("she is back")
+				t.Error("the user was restored without being selected")
 			}
 			deleted := w.describe()
 			done := w.restore(api.Recovery{Backup: name, Also: []string{"ann"}})
 			if !w.user("ann").Active {
-				t.Error("she was chosen, and is not back")
+				t.Error("the user was selected, but not restored")
 			}
 			w.restore(api.Recovery{Backup: done.Undo, Exactly: true})
 			w.wantState(deleted)
@@ -47,7 +47,7 @@ func TestRecover_invitedUserWithDeprovisionedAddressStaysDeleted(t *testing.T) {
 	w.applyAsIdP(&command.CreateUser{ID: "ann-2", Source: directory.SourceSCIM, UserFields: fieldsWithTitle("ann", "Chef", true)})
 	w.applyAsIdP(&command.DeleteUser{ID: "ann-2"})
 	if w.wantHeldBack(w.restore(api.Recovery{Backup: name}), "ann"); w.user("ann").Active {
-		t.Error("she is back")
+		t.Error("the user was restored without being selected")
 	}
 }
 
@@ -58,7 +58,7 @@ func TestRecover_reactivationKeepsAttributesAndCanBeUndone(t *testing.T) {
 	before := w.describe()
 	done := w.restore(api.Recovery{Backup: name, Also: []string{"bob"}})
 	if got := w.user("bob").Attributes.Text(); got != fieldsWithTitle("bob", "Chef", true).Attributes {
-		t.Errorf("he is %s", got)
+		t.Errorf("unexpected attributes %s", got)
 	}
 	if got, want := describeFields(done, "bob"), "active false>true; role >member; teams >Support (member); widens"; got != want {
 		t.Errorf("the step shows %q, want %q", got, want)
@@ -75,7 +75,7 @@ func TestRecover_exactModeKeepsActivationByIdP(t *testing.T) {
 	w.applyAsIdP(&command.ReplaceUser{ID: "bob", UserFields: fieldsWithTitle("bob", "Chef", false)})
 	w.applyAsIdP(&command.ReplaceUser{ID: "bob", UserFields: fieldsWithTitle("bob", "Chef", true)})
 	if w.restore(api.Recovery{Backup: name, Exactly: true}); !w.user("bob").Active {
-		t.Error("he was deactivated")
+		t.Error("the user was deactivated")
 	}
 }
 
@@ -90,7 +90,7 @@ func TestRecover_keepsAConcurrentWriteByIdP(t *testing.T) {
 	})
 	done := w.run(w.recover, api.Recovery{Backup: name})
 	if got := w.user("ann").Attributes.Text(); got != fieldsWithTitle("ann", "Chef", false).Attributes || done.Left != 0 {
-		t.Errorf("she is %s after %+v", got, done)
+		t.Errorf("attributes are %s after %+v", got, done)
 	}
 	w.wantHeldBack(done, "ann")
 }
@@ -103,7 +103,7 @@ func TestRecover_expiredMembershipDoesNotBlockARole(t *testing.T) {
 	w.MustApply(acme, &command.ChangeGrants{Drop: []command.Grant{{User: "cat", Role: directory.RoleOwner}}})
 	w.Advance(2 * time.Hour) // No command follows, so the ledger's time lags behind the clock.
 	if done := w.restore(api.Recovery{Backup: name}); done.Done != 1 || w.role("cat") != directory.RoleOwner {
-		t.Errorf("she is %s after %+v", w.role("cat"), done)
+		t.Errorf("role is %s after %+v", w.role("cat"), done)
 	}
 }
 
@@ -113,14 +113,14 @@ func TestRecover_lowersARoleOnlyInExactMode(t *testing.T) {
 	name := w.backup()
 	w.MustApply(acme, &command.ChangeGrants{Put: []command.Grant{{User: "ann", Role: directory.RoleOwner}}})
 	if done := w.restore(api.Recovery{Backup: name}); len(done.Steps) != 0 || w.role("ann") != directory.RoleOwner {
-		t.Errorf("she is %s after %+v", w.role("ann"), done)
+		t.Errorf("role is %s after %+v", w.role("ann"), done)
 	}
 	done := w.restore(api.Recovery{Backup: name, Exactly: true})
 	if got := describeFields(done, "ann"); got != "role owner>administrator" || w.role("ann") != directory.RoleAdministrator {
-		t.Errorf("she is %s after %s", w.role("ann"), got)
+		t.Errorf("role is %s after %s", w.role("ann"), got)
 	}
 	if w.undo(done); w.role("ann") != directory.RoleOwner {
-		t.Errorf("she is %s after the undo", w.role("ann"))
+		t.Errorf("role is %s after the undo", w.role("ann"))
 	}
 }
 
@@ -155,7 +155,7 @@ func TestRecover_reportsThatTeamMembersNeedTheRolesPart(t *testing.T) {
 			return
 		}
 	}
-	t.Error("no step says so")
+	t.Error("no step reports that the team's members were not restored")
 }
 
 func TestRecover_exactModeRestoresATeamWhoseNameWasReused(t *testing.T) {
@@ -188,6 +188,6 @@ func TestRecover_heldBackStepsLeaveTimeForOtherSteps(t *testing.T) {
 		return try(view, c)
 	}
 	if done := w.restore(api.Recovery{Backup: name}); done.Done != 2 || done.Left != 0 || len(heldBackIDs(done)) != leavers {
-		t.Errorf("%d steps are done, %d are left and %d wait", done.Done, done.Left, len(heldBackIDs(done)))
+		t.Errorf("%d steps are done, %d are left and %d are held back", done.Done, done.Left, len(heldBackIDs(done)))
 	}
 }

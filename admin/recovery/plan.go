@@ -158,7 +158,7 @@ func (p *planner) restoreTeams() {
 			s.Change = changeRestore
 		}
 		if !exists && !p.wants("roles") && len(slices.Collect(p.then.GrantsIn(old.ID))) > 0 {
-			s.remark = "without its members, which belong to the part roles"
+			s.remark = "its members are not restored, because they belong to the part \"roles\""
 		}
 		p.applyStep(s.withFields(teamValues(old.ID)))
 	}
@@ -198,7 +198,7 @@ func (p *planner) restoreMappings() {
 	if old.Equivalent(current) {
 		return
 	}
-	s := newStep(changeRevert, "rules", "what groups lead to", &command.PutAccess{ExpectVersion: current.Version, Settings: old})
+	s := newStep(changeRevert, "rules", "group mappings", &command.PutAccess{ExpectVersion: current.Version, Settings: old})
 	s.Widens = old.OwnerByGroup && !current.OwnerByGroup
 	s.widens = func(before, after orgView) bool {
 		return access.Compare(before.Organization, after.Organization, access.CompareOptions{Now: after.region.At()}).Gain > 0

@@ -196,10 +196,10 @@ func TestRecover_revertsManualChanges(t *testing.T) {
 	done := w.run(w.recover, api.Recovery{Backup: name, Also: []string{"token", "client"}})
 	w.wantState(before)
 	if preview.Done != done.Done-2 || preview.Gain != done.Gain || done.Gain != 3 || done.Left != 0 {
-		t.Errorf("the preview was %+v, and then came %+v", preview, done)
+		t.Errorf("preview = %+v, result = %+v", preview, done)
 	}
 	if second := w.run(w.recover, api.Recovery{Backup: name}); second.Done != 0 || len(second.Steps) != 0 {
-		t.Errorf("a second time did %+v", second)
+		t.Errorf("a second recovery was not a no-op: %+v", second)
 	}
 }
 
@@ -267,14 +267,14 @@ func TestRecover_deletedOrganizationDropsFormerRootAndBreakGlassAccounts(t *test
 	w.MustApply(acme, &command.DeleteOrganization{})
 	warnings := fmt.Sprint(w.run(w.recover, api.Recovery{Backup: name}).Doubts)
 	if org := w.organization().Record(); org.RootEmail != "" || !slices.Equal(org.BreakGlass, fields.BreakGlass) || !org.Suspended {
-		t.Errorf("it came back as %+v", org)
+		t.Errorf("the organization was restored as %+v", org)
 	}
 	if !strings.Contains(warnings, "root user was replaced") || !strings.Contains(warnings, "added after the backup are missing: 1") {
-		t.Errorf("it says %s", warnings)
+		t.Errorf("unexpected warnings: %s", warnings)
 	}
 	w.MustApply(acme, createUserCommand("next", directory.SourceSCIM))
 	if next, _ := w.organization().User("next"); next.Number <= late.Number {
-		t.Error("a number was given out twice")
+		t.Error("a user number was reused")
 	}
 }
 
@@ -290,7 +290,7 @@ func TestRecover_largeDeletedOrganizationTakesSeveralRequests(t *testing.T) {
 	requests := 1
 	for ; w.run(w.recover, api.Recovery{Backup: name}).Left > 0; requests++ {
 		if w.organization() != nil || requests > 50 {
-			t.Fatalf("after %d requests it is there in part, or gets no further", requests)
+			t.Fatalf("after %d requests, the organization is partly visible or the recovery makes no progress", requests)
 		}
 	}
 	if w.wantState(before); requests == 1 {
@@ -314,10 +314,10 @@ func TestRecover_keepsChangesByIdPAndOtherOrganizations(t *testing.T) {
 		outcomes[step.ID] = step.Outcome
 	}
 	if done.Done != 0 || len(outcomes) != 2 || outcomes["bob"] != "chosen" || outcomes["entra"] != "refused" {
-		t.Errorf("it did %+v", done)
+		t.Errorf("unexpected result %+v", done)
 	}
 	if done := w.run(w.recover, api.Recovery{Backup: name, Also: []string{"bob", "cat"}}); done.Done != 1 {
-		t.Errorf("with two ids it did %+v", done)
+		t.Errorf("unexpected result with two selected IDs: %+v", done)
 	}
 }
 
@@ -333,7 +333,7 @@ func TestRecover_restoresDeletedOrganization(t *testing.T) {
 	call := api.Call{Organization: "acme", Caller: api.Caller{Actor: "operator"}}
 	preview, err := w.preview(t.Context(), call, in)
 	if _, exists := w.view().Organization(acme); err != nil || exists {
-		t.Fatalf("the preview made it, or says %v", err)
+		t.Fatalf("the preview created the organization or failed: %v", err)
 	}
 	done, err := w.recover(t.Context(), call, in)
 	if err != nil || done.Done != preview.Done || done.Done == 0 {
@@ -364,16 +364,16 @@ func TestRecover_secondRestoreKeepsLaterRevocations(t *testing.T) {
 		t.Errorf("the invitation is %+v", restored)
 	}
 	if rules := w.organization().Rules().Settings(); rules.Mode != directory.AccessManual || len(rules.Manual.Teams) != 1 || len(rules.Manual.Roles) != 0 {
-		t.Errorf("the rules are %+v", rules)
+		t.Errorf("unexpected group mappings %+v", rules)
 	}
 	w.MustApply(acme, &command.RevokeToken{ID: "token"})
 	w.MustApply(acme, &command.DeleteUser{ID: "bob"})
 	w.run(w.recover, api.Recovery{Backup: name})
 	if _, ok := w.organization().Token("token"); ok {
-		t.Error("a revoked token came back")
+		t.Error("a revoked token was restored")
 	}
 	if _, ok := w.organization().User("bob"); ok {
-		t.Error("whom the identity provider deleted came back")
+		t.Error("a user deleted by the identity provider was restored")
 	}
 }
 
@@ -392,12 +392,12 @@ func TestRecover_rejectsUnknownBackupOrOrganization(t *testing.T) {
 		backup string
 		want   directory.Kind
 	}{
-		"no such backup":         {call, "us-20200101T000000Z.backup", directory.KindNotFound},
-		"another file":           {call, "../domicile-backups.json", directory.KindNotFound},
-		"a time before all":      {call, "2020-01-01T00:00:00Z", directory.KindNotFound},
-		"no such organization":   {api.Call{Organization: "nobody"}, name, directory.KindNotFound},
-		"an organization since":  {api.Call{Organization: "new"}, name, directory.KindNotFound},
-		"the last before a time": {call, "2026-12-24T00:00:00Z", 0},
+		"no such backup":                     {call, "us-20200101T000000Z.backup", directory.KindNotFound},
+		"another file":                       {call, "../domicile-backups.json", directory.KindNotFound},
+		"time before all backups":            {call, "2020-01-01T00:00:00Z", directory.KindNotFound},
+		"no such organization":               {api.Call{Organization: "nobody"}, name, directory.KindNotFound},
+		"organization newer than the backup": {api.Call{Organization: "new"}, name, directory.KindNotFound},
+		"last backup before a time":          {call, "2026-12-24T00:00:00Z", 0},
 	} {
 		if _, err := w.recover(t.Context(), test.call, api.Recovery{Backup: test.backup}); directory.KindOf(err) != test.want && (err != nil || test.want != 0) {
 			t.Errorf("%s: %v", caseName, err)

@@ -167,7 +167,7 @@ func (r *recovery) runSteps(ctx context.Context, then, now orgView) orgView {
 	}
 	for _, id := range r.Also {
 		if r.result.Left == 0 && !slices.ContainsFunc(r.result.Steps, func(s api.RecoveryStep) bool { return s.ID == id }) {
-			r.recordStep(api.RecoveryStep{ID: id, Name: id, Change: changeRestore}, outcomeSkipped, "nothing that could come back has this id")
+			r.recordStep(api.RecoveryStep{ID: id, Name: id, Change: changeRestore}, outcomeSkipped, "no restorable item has this ID")
 		}
 	}
 	return p.now
@@ -280,7 +280,7 @@ func (r *recovery) prepareUndo(ctx context.Context, now *state.View) error {
 	case now.QuietSince() == 0:
 		saved, err := r.service.Backups.AddWithoutWaiting(ctx, r.service.Now(), r.service.Take)
 		if err != nil {
-			return directory.Errorf(directory.KindConflict, "without_undo", "nothing was changed, because no backup could be taken to undo it with: %v", err)
+			return directory.Errorf(directory.KindConflict, "without_undo", "nothing was changed, because the backup for undoing this restore failed: %v", err)
 		}
 		r.result.Undo = saved.Name
 	}

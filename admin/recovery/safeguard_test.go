@@ -67,7 +67,7 @@ func TestRecover_ignoresReencryptedSecret(t *testing.T) {
 	name := w.backup()
 	w.MustApply(acme, &command.Reseal{Secrets: []directory.Resealed{{Old: seal.Sealed("sealed"), New: seal.Sealed("resealed")}}})
 	if done := w.restore(api.Recovery{Backup: name}); len(done.Steps) != 0 || string(w.webhook().Secret) != "resealed" {
-		t.Errorf("it did %+v", done)
+		t.Errorf("unexpected result %+v", done)
 	}
 }
 
@@ -107,7 +107,7 @@ func TestRecover_restoredWebhookRequiresASnapshot(t *testing.T) {
 	w.restore(api.Recovery{Backup: name})
 	_, err := events.New(w.Ledger).ReadAfter(t.Context(), asOperator, w.webhook().Cursor, events.ReadOptions{Size: 1})
 	if w.webhook().Version == 0 || directory.KindOf(err) != directory.KindGone { // The sender turns this error into snapshot.needed.
-		t.Errorf("the webhook is %+v, and reading on gives %v", w.webhook(), err)
+		t.Errorf("the webhook is %+v, and reading from its cursor returned %v", w.webhook(), err)
 	}
 }
 

@@ -75,7 +75,7 @@ func (s *Service) listBackups(ctx context.Context) ([]backup.Backup, error) {
 // API responses.
 func List(ctx context.Context, store *backup.Store) ([]backup.Backup, error) {
 	if store == nil {
-		return nil, directory.Errorf(directory.KindConflict, "", "the region keeps no backups: name a place for them in backup.to of the nodes' configuration")
+		return nil, directory.Errorf(directory.KindConflict, "", "backups are not configured for this region; set backup.to in the configuration of each node")
 	}
 	found, err := store.List(ctx)
 	if err != nil {
@@ -102,7 +102,7 @@ func (s *Service) findBackup(ctx context.Context, wanted string) (backup.Backup,
 	}
 	i := backup.Index(found, wanted)
 	if i < 0 {
-		return backup.Backup{}, directory.Errorf(directory.KindNotFound, "backup", "there is no backup %q, and none before such a time; list them, and give a name or a time like 2030-01-31T12:00:00Z", directory.Truncate(wanted, 200))
+		return backup.Backup{}, directory.Errorf(directory.KindNotFound, "backup", "no backup matches %q; list the backups, then specify a name or a time such as 2030-01-31T12:00:00Z", directory.Truncate(wanted, 200))
 	}
 	return found[i], nil
 }
@@ -120,16 +120,16 @@ func (s *Service) open(ctx context.Context, from backup.Backup, name string) (or
 	}
 	switch {
 	case errors.Is(read.err, fs.ErrNotExist) && backup.IsCopy(from.Name):
-		return orgView{}, directory.Errorf(directory.KindNotFound, "backup", "the copy %s has expired or was removed; name a backup to restore the organization from", from.Name)
+		return orgView{}, directory.Errorf(directory.KindNotFound, "backup", "the copy %s has expired or was removed; specify a backup to restore the organization from", from.Name)
 	case errors.Is(read.err, fs.ErrNotExist):
 		return orgView{}, ledger.NotFound("backup", from.Name)
 	case read.err != nil:
-		return orgView{}, directory.Errorf(directory.KindConflict, "backup", "%s cannot be read: %s; name an older backup", from.Name, read.err)
+		return orgView{}, directory.Errorf(directory.KindConflict, "backup", "cannot read %s: %s; specify an older backup", from.Name, read.err)
 	}
 	for o := range read.view.Organizations() {
 		return orgView{Organization: o, region: read.view}, nil
 	}
-	return orgView{}, directory.Errorf(directory.KindNotFound, "backup", "the backup has no organization %s", name)
+	return orgView{}, directory.Errorf(directory.KindNotFound, "backup", "the backup does not contain organization %s", name)
 }
 
 // startRead returns the cached read of an organization from a backup, or starts a new one. The read continues if the

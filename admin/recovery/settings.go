@@ -69,7 +69,7 @@ func (p *planner) restoreDomains() {
 	for _, name := range p.then.Record().Domains {
 		if next := p.now.Record().OrganizationFields; !slices.Contains(next.Domains, name) {
 			next.Domains = append(slices.Clip(next.Domains), name)
-			p.applyStep(newStep(changeRestore, name, name, p.updateSettingsCommand(next)).requireOptIn("this domain was removed, and would return without a proof"))
+			p.applyStep(newStep(changeRestore, name, name, p.updateSettingsCommand(next)).requireOptIn("this domain was removed and would be restored without verification"))
 		}
 	}
 }

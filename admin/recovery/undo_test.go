@@ -48,7 +48,7 @@ func TestDelete_keyWithRevokedCreatorIsRestoredOnlyIfSelected(t *testing.T) {
 		w.MustApply("", &command.DeleteKey{ID: "parent"})
 		done := w.restore(api.Recovery{Also: selected})
 		if _, restored := w.view().Key(acme, "child"); restored != (selected != nil) || len(heldBackIDs(done)) != 1-len(selected) {
-			t.Errorf("with also %q, the key is back: %t; steps: %+v", selected, restored, done.Steps)
+			t.Errorf("with also %q, API key restored: %t; steps: %+v", selected, restored, done.Steps)
 		}
 	}
 }
@@ -63,7 +63,7 @@ func TestRecover_invitedUserWhoseAddressWasErasedStaysDeleted(t *testing.T) {
 	w.applyAsIdP(&command.DeleteUser{ID: provisioned.ID})
 	w.MustApply(acme, &command.EraseUser{ID: provisioned.ID})
 	if w.wantHeldBack(w.restore(api.Recovery{Backup: name}), "ann"); w.user("ann").Active {
-		t.Error("she is back")
+		t.Error("the user was restored without being selected")
 	}
 }
 

@@ -42,7 +42,7 @@ func (p *planner) restoreWebhook(old, current *directory.Webhook) {
 	}
 	guards := []safeguard[fields]{
 		secret,
-		newSafeguard(id+"url", "this webhook has another address now", func(w *fields) *string { return &w.URL }, func(now, then string) bool { return now != then }),
+		newSafeguard(id+"url", "this webhook now has a different URL", func(w *fields) *string { return &w.URL }, func(now, then string) bool { return now != then }),
 		newSafeguard(id+"types", reasonStricter, func(w *fields) *[]string { return &w.Types }, sendsMore),
 		newSafeguard(id+"attributes", reasonStricter, func(w *fields) *[]string { return &w.Attributes }, addsItems),
 		newSafeguard(string(old.ID), "this webhook is paused", func(w *fields) *bool { return &w.Paused }, turnsOff),

@@ -27,7 +27,7 @@ func checkBackupUsable(then orgView, t *directory.Tombstone) error {
 	beforeArrival := then.region.At() < t.Arrived || then.region.At() == t.Arrived && then.IsTestCopy()
 	if t.Deleted == 0 || then.region.Level() < command.SeventhLevel || beforeArrival {
 		return directory.Errorf(directory.KindConflict, "backup",
-			"nobody knows who was erased since this backup, so a deleted organization cannot come back from it; name a newer backup")
+			"cannot restore a deleted organization from this backup, because it is unknown who was erased since; specify a newer backup")
 	}
 	return nil
 }
@@ -39,11 +39,11 @@ func applyTombstone(fork *state.State, o *state.Organization, t *directory.Tombs
 	for _, hash := range t.Credentials {
 		d.unchanged[hash] = true
 	}
-	d.warnf("group memberships, users' data, roles, teams and group mappings are those of the backup: check the roles, and start a full sync at the identity provider")
+	d.warnf("group memberships, user data, roles, teams and group mappings come from the backup; check the roles and start a full sync at the identity provider")
 	d.warnf("log entries since the backup are lost, and open invitations need a new link")
 	root := o.Record().RootEmail
 	if fork.DropRevokedCredentials(o, t); root != o.Record().RootEmail {
-		d.warnf("the root user was replaced after the backup: set the new one")
+		d.warnf("the root user was replaced after the backup; set the new root user again")
 	}
 	d.reconcileUsers()
 	o.ForgetErasedSince(now)
@@ -98,10 +98,10 @@ func (d *draft) reconcileUsers() {
 		}
 	}
 	if added > 0 {
-		d.warnf("people who were added after the backup are missing: %d", added)
+		d.warnf("users who were added after the backup are missing: %d", added)
 	}
 	if doubted > 0 {
-		d.warnf("people who return deactivated, because their address may have changed, or the identity provider may have taken them over: %d", doubted)
+		d.warnf("users who are restored as deactivated, because their email address may have changed or the identity provider may have taken them over: %d", doubted)
 	}
 }
 
@@ -132,7 +132,7 @@ func (d *draft) reconcileConnections() {
 		if d.unchanged[d.o.ConnectionFingerprint(connection)] {
 			continue
 		}
-		d.warnf("connection %s may have been changed, disabled or deleted: it returns disabled, with the backup's settings and secret", connectionName(connection))
+		d.warnf("connection %s may have been changed, disabled or deleted; it is restored as disabled, with the settings and secret from the backup", connectionName(connection))
 		next := *connection
 		next.Enabled, next.Version = false, d.fork.NextSeq()
 		d.fork.PutConnection(d.o, &next)
@@ -142,7 +142,7 @@ func (d *draft) reconcileConnections() {
 func (d *draft) reconcileWebhooks() {
 	for _, webhook := range slices.Collect(d.fork.WebhooksOf(d.tombstone.Organization)) {
 		if !d.unchanged[d.o.WebhookFingerprint(webhook)] {
-			d.warnf("webhook %s may have been changed or deleted: it returns only if it is chosen, with the backup's secret", webhook.Name)
+			d.warnf("webhook %s may have been changed or deleted; it is restored only if you select it, with the secret from the backup", webhook.Name)
 			state.Webhooks.Delete(d.fork, webhook)
 		}
 	}
@@ -161,7 +161,7 @@ func (d *draft) reconcileSettings() {
 			return removed
 		})
 	} else {
-		d.warnf("settings and domains may have changed: single sign-on is required if there is a connection, and attributes are withheld")
+		d.warnf("settings and domains may have changed; as a precaution, attributes are withheld, and single sign-on is required if there is a connection")
 		org.SignIn.RequireSSO = org.SignIn.RequireSSO || len(slices.Collect(d.o.Connections())) > 0
 		org.Withheld = withholdAll(org.Withheld, slices.Concat(d.now.Recipients(org.ID), d.fork.Recipients(org.ID)))
 	}

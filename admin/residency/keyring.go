@@ -84,7 +84,7 @@ func keyUsage(view *state.View, nodes []api.NodeReport, backups backupInventory)
 		key(id).Secrets++
 	}
 	if view.FrozenCount() > 0 {
-		ring.Unknown = append(ring.Unknown, "a move that waits for its receipt")
+		ring.Unknown = append(ring.Unknown, "a move that is waiting for its receipt")
 	}
 	for _, id := range backups.keys {
 		key(id).Backups++
@@ -100,7 +100,7 @@ func keyUsage(view *state.View, nodes []api.NodeReport, backups backupInventory)
 func (s *Service) reseal(ctx context.Context, call api.Call, none api.None) (api.Keyring, error) {
 	for _, node := range s.collectNodeReports(ctx) {
 		if node.ActiveKey != s.Keyring.ActiveID() {
-			return api.Keyring{}, directory.Errorf(directory.KindConflict, "", "%s does not answer, or has another active key; give every node the same key ring first", node.Node)
+			return api.Keyring{}, directory.Errorf(directory.KindConflict, "", "node %s does not respond or has a different active key; give every node the same key ring first", node.Node)
 		}
 	}
 	view, err := s.Viewer.View(ctx, state.Confirmed())

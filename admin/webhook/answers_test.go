@@ -51,7 +51,7 @@ func (k *dedupReceiver) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	id := r.Header.Get("Webhook-Id")
 	if id != event.ID {
-		k.changes = append(k.changes, "an event has two ids")
+		k.changes = append(k.changes, "the header and the body have different IDs")
 	}
 	if k.seen[id] {
 		return
@@ -77,7 +77,7 @@ func (k *dedupReceiver) waitFor(t *testing.T, what string, cond func() bool) {
 		}
 		time.Sleep(10 * time.Millisecond)
 	}
-	t.Fatalf("never: %s; last came %s, changes %q", what, k.last, k.changes)
+	t.Fatalf("timed out waiting until %s; last event: %s, changes: %q", what, k.last, k.changes)
 }
 
 func (w *world) replaceUser(name, title string, active bool) {
@@ -104,19 +104,19 @@ func TestWebhook_deactivationWinsAtDeduplicatingReceiver(t *testing.T) {
 	w.replaceUser("ada", "Ada", false)
 	w.replaceUser("alan", "Alan", true) // reactivated, so his deactivation must not be expedited
 	w.startSenders(t)
-	k.waitFor(t, "the deactivation passes the refused event", func() bool { return k.last == "user.deactivated ada" })
+	k.waitFor(t, "the deactivation overtakes the rejected event", func() bool { return k.last == "user.deactivated ada" })
 	k.mu.Lock()
 	delete(poison, "poison")
 	k.mu.Unlock()
 	// The older event briefly reactivates her. Because the next event is rejected, the deactivation is expedited again.
-	k.waitFor(t, "the older event comes", func() bool { return slices.Contains(k.changes, "user.updated ada") })
-	k.waitFor(t, "the deactivation passes again", func() bool { return !k.active["ada"] })
+	k.waitFor(t, "the older event arrives", func() bool { return slices.Contains(k.changes, "user.updated ada") })
+	k.waitFor(t, "the deactivation is expedited again", func() bool { return !k.active["ada"] })
 	k.mu.Lock()
 	delete(poison, "venom")
 	k.mu.Unlock()
-	k.waitFor(t, "all events come", func() bool { return k.last == "user.activated alan" })
+	k.waitFor(t, "all events arrive", func() bool { return k.last == "user.activated alan" })
 	if k.active["ada"] || !k.active["alan"] || !k.active["poison"] || !k.active["venom"] {
-		t.Errorf("at its end: %v after %q", k.active, k.changes)
+		t.Errorf("final state: %v after %q", k.active, k.changes)
 	}
 }
 
@@ -191,12 +191,12 @@ func TestWebhook_pausesAfterStatusGone(t *testing.T) {
 		}
 	}
 	if notifications != 1 {
-		t.Errorf("its owner is told %d times", notifications)
+		t.Errorf("the owner was notified %d times, want 1", notifications)
 	}
 	w.createUser("alan")
 	select {
 	case <-requests:
-		t.Error("it gets events after 410")
+		t.Error("an event was sent after the 410 response")
 	case <-time.After(1500 * time.Millisecond):
 	}
 	resume, err := api.NewPatch[api.WebhookFields](map[string]bool{"paused": false})
@@ -204,7 +204,7 @@ func TestWebhook_pausesAfterStatusGone(t *testing.T) {
 		t.Fatal(err)
 	}
 	if hook, err = w.Update(t.Context(), call, resume); err != nil || hook.Gone != nil || hook.Failing != nil || hook.Paused || hook.Cursor != created.Cursor {
-		t.Errorf("started again: %+v, %v", hook, err)
+		t.Errorf("after resuming: %+v, %v", hook, err)
 	}
 	w.startSenders(t)
 	<-requests
@@ -217,10 +217,10 @@ func TestWebhook_honorsRetryAfter(t *testing.T) {
 		after    string
 		minDelay time.Duration
 	}{
-		"seconds":        {http.StatusTooManyRequests, "3", 3 * time.Second},
-		"a date":         {http.StatusServiceUnavailable, "4s", 3 * time.Second}, // dates are truncated to seconds
-		"an hour":        {http.StatusServiceUnavailable, "3600", time.Hour},
-		"beyond a bound": {http.StatusTooManyRequests, "99999999999999999999", time.Hour},
+		"seconds":         {http.StatusTooManyRequests, "3", 3 * time.Second},
+		"a date":          {http.StatusServiceUnavailable, "4s", 3 * time.Second}, // dates are truncated to seconds
+		"an hour":         {http.StatusServiceUnavailable, "3600", time.Hour},
+		"above the limit": {http.StatusTooManyRequests, "99999999999999999999", time.Hour},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -240,7 +240,7 @@ func TestWebhook_honorsRetryAfter(t *testing.T) {
 				time.Sleep(10 * time.Millisecond)
 			}
 			if hook.Resume == nil || hook.Resume.Sub(w.Now()) > c.minDelay+time.Second {
-				t.Fatalf("the pause is %v, want %s", hook.Resume, c.minDelay)
+				t.Fatalf("resumes at %v, want a delay of %s", hook.Resume, c.minDelay)
 			}
 			stop()
 			w.ledger.MustApply(acme, &command.DeleteUser{ID: "ada"}) // would normally be expedited
@@ -248,7 +248,7 @@ func TestWebhook_honorsRetryAfter(t *testing.T) {
 			if c.minDelay == time.Hour {
 				select {
 				case <-requests:
-					t.Error("it was asked again at once")
+					t.Error("retried immediately")
 				case <-time.After(2500 * time.Millisecond):
 				}
 				if _, err := w.Replay(t.Context(), call, api.WebhookReplay{After: created.Cursor}); err != nil {
@@ -258,7 +258,7 @@ func TestWebhook_honorsRetryAfter(t *testing.T) {
 				return
 			}
 			if second := <-requests; second.Sub(first) < c.minDelay || second.Sub(first) > c.minDelay+3*time.Second {
-				t.Errorf("it was asked again after %s, want %s", second.Sub(first), c.minDelay)
+				t.Errorf("retried after %s, want %s", second.Sub(first), c.minDelay)
 			}
 		})
 	}
@@ -295,7 +295,7 @@ func TestWebhook_rejectsCredentialsInURL(t *testing.T) {
 	w.ledger.MustApply(acme, &command.PutWebhook{ID: "old", Secret: []byte("x"), WebhookFields: directory.WebhookFields{Name: "Old", URL: strings.Replace(r.URL, "//", "//user:password@", 1)}})
 	patch, _ := api.NewPatch[api.WebhookFields](map[string]bool{"paused": true})
 	if paused, err := w.Update(t.Context(), api.Call{Organization: acme, ID: "old"}, patch); err != nil || !paused.Paused {
-		t.Errorf("pausing an old one: %+v, %v", paused, err)
+		t.Errorf("pausing an existing webhook: %+v, %v", paused, err)
 	}
 }
 
@@ -331,10 +331,10 @@ func TestWebhook_signsRawBody(t *testing.T) {
 	w.replaceUser("ada", "R&D <x>", true)
 	w.startSenders(t)
 	if got := <-valid; !got[0] || got[1] {
-		t.Errorf("the signature is right over the raw body: %t, over another: %t", got[0], got[1])
+		t.Errorf("signature valid for the raw body: %t, for the re-encoded body: %t", got[0], got[1])
 	}
 	manual, err := os.ReadFile("../../docs/events.md")
 	if err != nil || !bytes.Contains(manual, []byte("**raw body**")) {
-		t.Errorf("the manual does not say it: %v", err)
+		t.Errorf("the manual does not mention the raw body: %v", err)
 	}
 }

@@ -30,7 +30,7 @@ type Response struct {
 func Post(ctx context.Context, client *http.Client, address string, keys []Key, now time.Time, payload Payload) (Response, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, address, bytes.NewReader(payload.Body))
 	if err != nil {
-		return Response{}, errors.New("the address cannot be read")
+		return Response{}, errors.New("the query string is malformed")
 	}
 	request.Header.Set("Content-Type", "application/json")
 	sign(request.Header, keys, now, payload)

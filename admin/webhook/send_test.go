@@ -98,7 +98,7 @@ func (r *receiver) await(t *testing.T, want ...string) {
 		}
 		time.Sleep(10 * time.Millisecond)
 	}
-	t.Fatalf("taken: %q, want %q", got, want)
+	t.Fatalf("accepted %q, want %q", got, want)
 }
 
 type world struct {
@@ -177,7 +177,7 @@ func TestWebhook_deliversInOrder(t *testing.T) {
 	hook, err := w.Get(t.Context(), api.Call{Organization: acme, ID: created.ID}, api.None{})
 	if err != nil || hook.Failing == nil ||
 		!slices.ContainsFunc(hook.Tries, func(d api.Delivery) bool { return d.Status == http.StatusInternalServerError }) {
-		t.Errorf("while an event is refused: %+v, %v", hook, err)
+		t.Errorf("while an event is being rejected: %+v, %v", hook, err)
 	}
 	r.withLock(func() { r.reject = nil })
 	r.await(t, "user.created ada", "user.created alan", "user.deleted ada", "user.created grace", "user.deleted ada")
@@ -282,7 +282,7 @@ func TestWebhook_rejectedExpeditedEventDoesNotBlockOthers(t *testing.T) {
 		}
 		time.Sleep(10 * time.Millisecond)
 	}
-	t.Error("the log has no try that passed")
+	t.Error("the delivery log has no successful attempt")
 }
 
 // A new leader retries immediately, and then continues with the previous leader's backoff.
@@ -308,7 +308,7 @@ func TestWebhook_newLeaderKeepsBackoff(t *testing.T) {
 	<-tries
 	select {
 	case <-tries:
-		t.Error("tried again within two seconds, after a minute in which it was refused")
+		t.Error("retried within two seconds, although the receiver has been failing for a minute")
 	case <-time.After(2 * time.Second):
 	}
 }
@@ -348,10 +348,10 @@ func TestWebhook_rotatesSecretAndReplays(t *testing.T) {
 	}
 	r.withLock(func() { r.secrets = r.secrets[1:] })
 	if _, err := w.Replay(t.Context(), call, api.WebhookReplay{Skip: true}); directory.KindOf(err) != directory.KindConflict {
-		t.Errorf("nothing is refused, and %v", err)
+		t.Errorf("skip without a rejected event: %v", err)
 	}
 	if _, err := w.Replay(t.Context(), call, api.WebhookReplay{}); directory.KindOf(err) != directory.KindInvalid {
-		t.Errorf("nothing is said, and %v", err)
+		t.Errorf("empty replay request: %v", err)
 	}
 	if _, err := w.Replay(t.Context(), call, api.WebhookReplay{After: created.Cursor}); err != nil {
 		t.Fatal(err)
@@ -369,12 +369,12 @@ func TestWebhook_rejectsInvalidFields(t *testing.T) {
 		in    api.WebhookFields
 		field string
 	}{
-		"no name":          {api.WebhookFields{URL: "https://product.example"}, "name"},
-		"no address":       {api.WebhookFields{Name: "x"}, "url"},
-		"no host":          {api.WebhookFields{Name: "x", URL: "https:///events"}, "url"},
-		"a file":           {api.WebhookFields{Name: "x", URL: "file:///etc/passwd"}, "url"},
-		"no such type":     {api.WebhookFields{Name: "x", URL: "https://product.example", Types: []string{"user.born"}}, "types"},
-		"half a beginning": {api.WebhookFields{Name: "x", URL: "https://product.example", Types: []string{"user"}}, "types"},
+		"no name":              {api.WebhookFields{URL: "https://product.example"}, "name"},
+		"no address":           {api.WebhookFields{Name: "x"}, "url"},
+		"no host":              {api.WebhookFields{Name: "x", URL: "https:///events"}, "url"},
+		"a file":               {api.WebhookFields{Name: "x", URL: "file:///etc/passwd"}, "url"},
+		"no such type":         {api.WebhookFields{Name: "x", URL: "https://product.example", Types: []string{"user.born"}}, "types"},
+		"prefix without a dot": {api.WebhookFields{Name: "x", URL: "https://product.example", Types: []string{"user"}}, "types"},
 	} {
 		_, err := w.Create(t.Context(), w.call, c.in)
 		if apiErr, ok := err.(*directory.Error); !ok || apiErr.Kind != directory.KindInvalid || apiErr.Field != c.field {
@@ -382,6 +382,6 @@ func TestWebhook_rejectsInvalidFields(t *testing.T) {
 		}
 	}
 	if _, err := w.Get(t.Context(), api.Call{Organization: acme, ID: "none"}, api.None{}); directory.KindOf(err) != directory.KindNotFound {
-		t.Errorf("one that is not there: %v", err)
+		t.Errorf("unknown webhook: %v", err)
 	}
 }

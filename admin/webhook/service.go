@@ -143,14 +143,14 @@ func (s *Service) applyFields(call api.Call, w *directory.Webhook, in *api.Webho
 		return err
 	}
 	if w.WantsLogs() && !call.HasScope("logs:read") {
-		return directory.Errorf(directory.KindForbidden, "types", "to have the logs sent, one must be able to read them")
+		return directory.Errorf(directory.KindForbidden, "types", "subscribing to log events requires permission to read the logs")
 	}
 	u, err := url.Parse(w.URL)
 	switch {
 	case err != nil || u.Host == "" || u.Fragment != "" || u.Scheme != "https" && !s.Dev:
-		return directory.Errorf(directory.KindInvalid, "url", "the address must begin with https and have no fragment (#)")
+		return directory.Errorf(directory.KindInvalid, "url", "the URL must start with https and must not contain a fragment (#)")
 	case u.User != nil && w.URL != oldURL: // an existing webhook with such a URL can still be paused
-		return directory.Errorf(directory.KindInvalid, "url", "the address must not contain a user name or password: use the signature to authenticate events")
+		return directory.Errorf(directory.KindInvalid, "url", "the URL must not contain a user name or password; use the signature to authenticate events")
 	}
 	return nil
 }
@@ -219,7 +219,7 @@ func (s *Service) Update(ctx context.Context, call api.Call, in api.Patch[api.We
 func (s *Service) RotateSecret(ctx context.Context, call api.Call, _ api.None) (rotated api.CreatedWebhook, err error) {
 	rotated.Webhook, err = s.modify(ctx, call, func(w *directory.Webhook) (*directory.EventPosition, error) {
 		if len(w.Previous) > 0 {
-			return nil, directory.Errorf(directory.KindConflict, "", "the last rotation of this secret is not finished")
+			return nil, directory.Errorf(directory.KindConflict, "", "a secret rotation is already in progress; finish it first")
 		}
 		w.Previous = w.Secret
 		secret, err := s.generateSecret(w)
@@ -244,10 +244,10 @@ func (s *Service) FinishRotation(ctx context.Context, call api.Call, _ api.None)
 func (s *Service) Replay(ctx context.Context, call api.Call, in api.WebhookReplay) (api.Webhook, error) {
 	return s.modify(ctx, call, func(w *directory.Webhook) (*directory.EventPosition, error) {
 		if in.Skip == (in.After != "") {
-			return nil, directory.Errorf(directory.KindInvalid, "after", "say after which event it goes on, or that it skips the one that is refused")
+			return nil, directory.Errorf(directory.KindInvalid, "after", "specify either an event to resume after, or that the rejected event should be skipped")
 		}
 		if in.Skip && w.Failing == 0 {
-			return nil, directory.Errorf(directory.KindConflict, "skip", "no event is refused that could be passed over")
+			return nil, directory.Errorf(directory.KindConflict, "skip", "there is no rejected event to skip")
 		}
 		scope := api.Call{Organization: call.Organization}
 		from, err := s.Events.ResolveCursor(ctx, scope, cmp.Or(in.After, events.Cursor(w.Cursor)))

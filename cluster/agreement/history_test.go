@@ -27,7 +27,7 @@ func TestHistory_bounded(t *testing.T) {
 		h.Add(Checkpoint{Index: index})
 	}
 	if _, ok := h.At(last - historySize + 1); !ok || len(h.points) > 2*historySize {
-		t.Errorf("%d checkpoints are kept, from %d", len(h.points), h.points[0].Index)
+		t.Errorf("history has %d checkpoints, starting at index %d", len(h.points), h.points[0].Index)
 	}
 }
 
@@ -39,10 +39,10 @@ func TestHistory_awaitsAnIndex(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
 		if err := h.Await(ctx, 2); err != nil || h.Latest().Index != 3 {
-			t.Errorf("returned %v at index %d", err, h.Latest().Index)
+			t.Errorf("Await returned %v at index %d", err, h.Latest().Index)
 		}
 		if h.Await(ctx, 4) == nil {
-			t.Error("index 4 counts as reached")
+			t.Error("Await(4) succeeded, want a timeout")
 		}
 	})
 }

@@ -47,7 +47,7 @@ func TestPoll_demotionsNeverOutvoteOwnNodeOrLoseQuorum(t *testing.T) {
 			hadQuorum, demoted := hasQuorum(p), p.NextDemotion(nil)
 			p.Votes = slices.DeleteFunc(p.Votes, func(v Vote) bool { return v.Voter == demoted })
 			if p.Verdict() == Outvoted || hadQuorum && !hasQuorum(p) || p.count(p.Own) != newTestPoll(voters).count(p.Own) {
-				t.Fatalf("%q: voter %s is demoted, which leaves %v", voters, demoted, p.Votes)
+				t.Fatalf("%q: demoting voter %s leaves %v", voters, demoted, p.Votes)
 			}
 		}
 	}
@@ -56,6 +56,6 @@ func TestPoll_demotionsNeverOutvoteOwnNodeOrLoseQuorum(t *testing.T) {
 func TestNextDemotion_prefersAVoterThatIsDown(t *testing.T) {
 	p := Poll{Votes: []Vote{{Voter: "own", Known: true}, {Voter: "same", Known: true}, {Voter: "slow"}, {Voter: "down"}}}
 	if got := p.NextDemotion([]string{"down"}); got != "down" {
-		t.Errorf("voter %s is demoted", got)
+		t.Errorf("demoted voter %s, want the voter that is down", got)
 	}
 }

@@ -71,7 +71,7 @@ func New(t testing.TB, n int, options Options) *Cluster {
 	var err error
 	c.caPEM, c.caKey, err = seal.NewAuthority(options.Region, time.Now())
 	if err != nil {
-		t.Fatalf("make an authority: %v", err)
+		t.Fatalf("create CA: %v", err)
 	}
 	for _, address := range freeAddresses(t, n) {
 		c.addSlot(address)
@@ -186,7 +186,7 @@ func (c *Cluster) Stop(i int) {
 	ctx, cancel := context.WithTimeout(context.Background(), Timeout)
 	defer cancel()
 	if err := c.nodes[i].node.Swap(nil).Shutdown(ctx); err != nil {
-		c.t.Errorf("shut node %d down: %v", i, err)
+		c.t.Errorf("shut down node %d: %v", i, err)
 	}
 }
 
@@ -317,9 +317,9 @@ func Eventually(t testing.TB, what string, cond func() bool, state func() any) {
 	for deadline := time.Now().Add(Timeout); !cond(); {
 		if time.Now().After(deadline) {
 			if state != nil {
-				t.Fatalf("waited %s in vain: %s; now: %v", Timeout, what, state())
+				t.Fatalf("timed out after %s waiting until %s; current state: %v", Timeout, what, state())
 			}
-			t.Fatalf("waited %s in vain: %s", Timeout, what)
+			t.Fatalf("timed out after %s waiting until %s", Timeout, what)
 		}
 		time.Sleep(2 * time.Millisecond)
 	}

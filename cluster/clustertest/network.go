@@ -100,7 +100,7 @@ func (n *Network) dialer(from int) func(context.Context, string) (net.Conn, erro
 		to, known := n.hosts[address]
 		n.mu.Unlock()
 		if !known {
-			return nil, fmt.Errorf("no node of this network is at %s", address)
+			return nil, fmt.Errorf("no node in this network has the address %s", address)
 		}
 		for _, link := range [][2]int{{from, to}, {to, from}} {
 			for {

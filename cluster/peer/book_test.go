@@ -50,10 +50,10 @@ func TestDial_usesCachedAddressWhileDNSIsDown(t *testing.T) {
 	// Dialing a stopped node must fail quickly, because crash detection depends on it.
 	b.Fence()
 	if _, err := a.Dial(t.Context(), ProtocolWatch, withHostName(b.config.Self)); !errors.Is(err, syscall.ECONNREFUSED) {
-		t.Errorf("dial to a node that is gone: %v, want refused", err)
+		t.Errorf("dial to a stopped node: %v, want connection refused", err)
 	}
 	if took := time.Since(start); took > 2*time.Second {
-		t.Errorf("it took %s to see that the node is gone", took)
+		t.Errorf("it took %s to detect that the node has stopped", took)
 	}
 }
 
@@ -77,7 +77,7 @@ func TestDial_usesLateDNSResultOfPreviousDial(t *testing.T) {
 	time.AfterFunc(50*time.Millisecond, func() { close(release) })
 	mustDial(t, a, withHostName(b.config.Self))
 	if n := lookups.Load(); n != 1 {
-		t.Errorf("the name servers were asked %d times while the first question was open", n)
+		t.Errorf("got %d lookups, want 1 shared by both dials", n)
 	}
 }
 
@@ -90,7 +90,7 @@ func TestDial_followsDNSChange(t *testing.T) {
 	calls := make(chan Conn, 8)
 	a, b := eu.listen("a", "1", calls), eu.listen("b", "1", calls)
 	if _, err := a.Dial(t.Context(), ProtocolCall, withHostName(b.config.Self)); !errors.Is(err, syscall.ECONNREFUSED) {
-		t.Fatalf("dial to an address without a node: %v, want refused", err)
+		t.Fatalf("dial to an unused address: %v, want connection refused", err)
 	}
 	ip.Store("127.0.0.1")
 	mustDial(t, a, withHostName(b.config.Self))
@@ -116,13 +116,13 @@ func TestDial_findsMovedNodeAtAnnouncedAddress(t *testing.T) {
 	a, b := eu.listen("a", "1", calls), eu.listen("b", "1", calls)
 	oldAddress := Address{ID: b.config.Self.ID, Host: "127.0.0.9:1"}
 	if _, err := a.Dial(t.Context(), ProtocolCall, oldAddress); err == nil {
-		t.Fatal("a node was found at an address that it does not have")
+		t.Fatal("dial to the old address succeeded, want an error")
 	}
 	mustDial(t, b, a.config.Self)
 	<-calls // wait until a has received b's hello
 	mustDial(t, a, oldAddress)
 	if got := a.LastAddress(b.config.Self.ID); got != b.config.Self.Host {
-		t.Errorf("b was met at %q, want %q", got, b.config.Self.Host)
+		t.Errorf("last address of b = %q, want %q", got, b.config.Self.Host)
 	}
 }
 
@@ -134,15 +134,15 @@ func TestLink_doesNotCountCallsToOldIncarnationAsRejected(t *testing.T) {
 	a, b, outsider := eu.listen("a", "1", calls), eu.listen("b", "2", calls), us.listen("a", "1", calls)
 	oldAddress := Address{ID: NewServerID("b", "1"), Host: b.config.Self.Host}
 	if conn, err := a.Dial(t.Context(), ProtocolCall, oldAddress); err == nil && !closedByPeer(t, conn) {
-		t.Error("the new incarnation took a call for the former one")
+		t.Error("the new incarnation accepted a call for the old one")
 	}
 	if n := eu.rejected.Load(); n != 0 {
-		t.Errorf("%d refusals were counted for calls to a former life", n)
+		t.Errorf("counted %d rejections for calls to the old incarnation, want 0", n)
 	}
 	_, _ = outsider.Dial(t.Context(), ProtocolCall, b.config.Self)
 	for deadline := time.Now().Add(10 * time.Second); eu.rejected.Load()+us.rejected.Load() == 0; {
 		if time.Now().After(deadline) {
-			t.Fatal("a node of another region was not counted")
+			t.Fatal("the connection from another region was not counted as rejected")
 		}
 		time.Sleep(time.Millisecond)
 	}

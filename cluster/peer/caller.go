@@ -12,7 +12,7 @@ import (
 
 // Errors returned when a call gets no response. In both cases, the peer may or may not have executed the request.
 var (
-	ErrLink      = errors.New("peer link")
+	ErrLink      = errors.New("peer connection failed")
 	ErrAbandoned = errors.New("the leader changed") // the stop channel passed to Call was closed
 )
 

@@ -60,9 +60,9 @@ func (l *Link) recordFailure(to Address, err error) {
 	case isRejection(err):
 		latest, err = &s.rejected, newRejectionError(name)
 	case errors.Is(err, seal.ErrUnknownAuthority):
-		latest, err = &s.untrusted, fmt.Errorf("%w; give this node the current ca.pem, or %s a new certificate", err, name)
+		latest, err = &s.untrusted, fmt.Errorf("%w; install the current ca.pem on this node, or issue a new certificate for %s", err, name)
 	case errors.Is(err, seal.ErrRevoked), errors.Is(err, seal.ErrExpired):
-		latest, err = &s.untrusted, fmt.Errorf("%w; give %s a new certificate, or remove it from the region", err, name)
+		latest, err = &s.untrusted, fmt.Errorf("%w; issue a new certificate for %s, or remove it from the region", err, name)
 	default:
 		return
 	}
@@ -107,7 +107,7 @@ func (l *Link) checkCredentials() {
 			l.config.Logger.Error("this node's certificate is no longer trusted", "error", distrusted)
 		}
 	case err != nil && l.warnings.allow(err.Error()):
-		l.config.Logger.Warn("this node keeps its previous certificate and CA file", "error", err)
+		l.config.Logger.Warn("cannot reload credentials; still using the previous certificate and CA file", "error", err)
 	}
 }
 

@@ -16,13 +16,13 @@ func TestThrottle_allowsEachWarningOncePerMinute(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var warnings throttle
 		if !warnings.allow("a") || warnings.allow("a") || !warnings.allow("b") {
-			t.Error("want each warning once")
+			t.Error("each warning should be allowed exactly once")
 		}
 		for i := range 2 * maxThrottled {
 			warnings.allow(fmt.Sprint(i))
 		}
 		if len(warnings.logged) != maxThrottled {
-			t.Errorf("remembers %d warnings, want %d", len(warnings.logged), maxThrottled)
+			t.Errorf("throttle holds %d warnings, want %d", len(warnings.logged), maxThrottled)
 		}
 		time.Sleep(throttleInterval)
 		if !warnings.allow("a") {
@@ -55,6 +55,6 @@ func TestReportRejection_logsRepeatedAlertOnce(t *testing.T) {
 	}
 	l.reportRejection(&net.TCPAddr{}, io.EOF)
 	if text := log.String(); rejected != 5 || strings.Count(text, "\n") != 1 || !strings.Contains(text, "pki node --replace") {
-		t.Errorf("counted %d refusals, and logged:\n%s", rejected, text)
+		t.Errorf("counted %d rejections and logged:\n%s", rejected, text)
 	}
 }

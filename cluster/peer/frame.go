@@ -29,7 +29,7 @@ const (
 	maxOutbox = 32 << 20
 )
 
-var errOutboxFull = errors.New("the peer does not read")
+var errOutboxFull = errors.New("send buffer is full because the peer is not reading")
 
 // Outbox buffers outgoing frames and writes them in batches. Frames that are queued during a write are sent together in
 // the next write.
@@ -156,7 +156,7 @@ func ReadFrame(r *bufio.Reader) (Frame, error) {
 	}
 	size := binary.BigEndian.Uint32(header[:])
 	if size > maxFrame {
-		return Frame{}, fmt.Errorf("frame of %d bytes", size)
+		return Frame{}, fmt.Errorf("frame of %d bytes is too large", size)
 	}
 	f := Frame{Kind: Kind(header[4]), Number: binary.BigEndian.Uint32(header[5:]), Body: make([]byte, size)}
 	_, err := io.ReadFull(r, f.Body)

@@ -15,13 +15,13 @@ const testKind Kind = 4
 func TestAddress_roundTrip(t *testing.T) {
 	a := Address{ID: NewServerID("eu-1.example", "6f1c2a3b-0000-4000-8000-000000000000"), Host: "10.0.0.1:7000"}
 	if got := ParseAddress(a.Server()); got != a {
-		t.Errorf("parse gives %v, want %v", got, a)
+		t.Errorf("ParseAddress() = %v, want %v", got, a)
 	}
 	if got := NodeName(a.ID); got != "eu-1.example" {
-		t.Errorf("node name %q", got)
+		t.Errorf("NodeName() = %q", got)
 	}
 	if got := ParseAddress("10.0.0.1:7000"); got.ID != "" || got.Host != "10.0.0.1:7000" {
-		t.Errorf("a seed parses as %v", got)
+		t.Errorf("ParseAddress(seed) = %v, want a host without an ID", got)
 	}
 }
 
@@ -64,14 +64,14 @@ func TestOutbox_limitsBufferSize(t *testing.T) {
 		}
 	}
 	if err := o.Put(testKind, 1, body); !errors.Is(err, errOutboxFull) {
-		t.Errorf("a peer that does not read: %v, want %v", err, errOutboxFull)
+		t.Errorf("Put on a full outbox: %v, want %v", err, errOutboxFull)
 	}
 }
 
 func TestReadFrame_rejectsOversizedFrames(t *testing.T) {
 	header := binary.BigEndian.AppendUint32(nil, maxFrame+1)
 	if _, err := ReadFrame(bufio.NewReader(bytes.NewReader(append(header, 1, 0, 0, 0, 0)))); err == nil {
-		t.Error("a frame over the bound was read")
+		t.Error("ReadFrame accepted a frame larger than maxFrame")
 	}
 }
 
@@ -86,7 +86,7 @@ func FuzzReadFrame(f *testing.F) {
 				return
 			}
 			if len(got.Body) > len(raw) {
-				t.Fatalf("a body of %d bytes out of %d", len(got.Body), len(raw))
+				t.Fatalf("got a body of %d bytes from %d bytes of input", len(got.Body), len(raw))
 			}
 		}
 	})

@@ -39,12 +39,12 @@ const (
 )
 
 var (
-	errFenced = errors.New("this node has cut itself off from its peers")
+	errFenced = errors.New("this node has disconnected from its peers")
 	// errWrongNode means that the caller expected a different node at this address.
-	errWrongNode = errors.New("another node than the one called is at this address")
+	errWrongNode = errors.New("the caller expected a different node at this address")
 	// errOldIncarnation means that the caller expected this node, but with the incarnation of a data directory that it
 	// no longer has.
-	errOldIncarnation = errors.New("this node lost the data directory that is called")
+	errOldIncarnation = errors.New("the caller expected a previous incarnation of this node")
 )
 
 // Conn is an accepted connection. From identifies the caller, based on its certificate and its hello message.
@@ -128,7 +128,7 @@ func (l *Link) accept() {
 			case <-l.stopped:
 				return
 			case <-time.After(10 * time.Millisecond): // the process has probably run out of file descriptors
-				l.config.Logger.Warn("accept a peer connection", "error", err)
+				l.config.Logger.Warn("cannot accept a peer connection", "error", err)
 				continue
 			}
 		}
@@ -241,12 +241,12 @@ func (l *Link) serverHandshake(conn *tls.Conn) (Address, error) {
 	}
 	if self := l.config.Self.ID; target.ID != "" && target.ID != self {
 		if NodeName(target.ID) == NodeName(self) {
-			return Address{}, fmt.Errorf("%w: %s was called, this is %s", errOldIncarnation, target.ID, self)
+			return Address{}, fmt.Errorf("%w: expected %s, but this node is %s", errOldIncarnation, target.ID, self)
 		}
-		return Address{}, fmt.Errorf("%w: %s was called, this is %s", errWrongNode, target.ID, self)
+		return Address{}, fmt.Errorf("%w: expected %s, but this node is %s", errWrongNode, target.ID, self)
 	}
 	if NodeName(caller.ID) != identity.Node {
-		return Address{}, fmt.Errorf("node %q calls itself %q", identity.Node, caller.ID)
+		return Address{}, fmt.Errorf("caller has a certificate for node %q, but claims the ID %q", identity.Node, caller.ID)
 	}
 	return caller, conn.SetReadDeadline(time.Time{})
 }
@@ -254,7 +254,7 @@ func (l *Link) serverHandshake(conn *tls.Conn) (Address, error) {
 // fallbackDelay is how long Dial waits for one address before it tries the next one in parallel.
 const fallbackDelay = 250 * time.Millisecond
 
-var errNoAddress = errors.New("no address was found")
+var errNoAddress = errors.New("no address found")
 
 // Dial opens a connection to a node for the given protocol. It tries all addresses that the address book has for the
 // node.
@@ -347,15 +347,15 @@ func (l *Link) dialAddress(ctx context.Context, protocol string, to Address, add
 	if err := secure.HandshakeContext(ctx); err != nil {
 		_ = tracked.Close()
 		l.recordFailure(to, err)
-		return nil, fmt.Errorf("meet peer %s: %w", address, err)
+		return nil, fmt.Errorf("TLS handshake with peer %s: %w", address, err)
 	}
 	if secure.ConnectionState().NegotiatedProtocol != protocol {
 		_ = tracked.Close()
-		return nil, fmt.Errorf("meet peer %s: it does not speak %s", address, protocol)
+		return nil, fmt.Errorf("peer %s does not support protocol %s", address, protocol)
 	}
 	if _, err := secure.Write(encodeHello(to, l.config.Self)); err != nil {
 		_ = tracked.Close()
-		return nil, fmt.Errorf("greet peer %s: %w", address, err)
+		return nil, fmt.Errorf("send hello to peer %s: %w", address, err)
 	}
 	recordPeerCertificate(secure)
 	return secure, nil
@@ -376,7 +376,7 @@ func readHello(r io.Reader) (target, caller Address, err error) {
 	}
 	n := binary.BigEndian.Uint16(size[:])
 	if n > maxHello {
-		return target, caller, fmt.Errorf("hello of %d bytes", n)
+		return target, caller, fmt.Errorf("hello message of %d bytes is too large", n)
 	}
 	text := make([]byte, n)
 	if _, err := io.ReadFull(r, text); err != nil {
@@ -517,7 +517,7 @@ func (s streamLayer) Addr() net.Addr { return s.config.Self }
 func (s streamLayer) Dial(server raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	to := ParseAddress(server)
 	if to.ID == "" {
-		return nil, fmt.Errorf("server address %q names no node", server)
+		return nil, fmt.Errorf("server address %q has no node ID", server)
 	}
 	if to.ID != s.config.Self.ID {
 		ctx, cancel := context.WithTimeout(context.Background(), timeout)

@@ -100,7 +100,7 @@ func TestLink_identifiesCaller(t *testing.T) {
 	}
 	defer func() { _ = conn.Close() }()
 	if from := <-calls; from.From != a.config.Self {
-		t.Errorf("the call comes from %v, want %v", from.From, a.config.Self)
+		t.Errorf("caller = %v, want %v", from.From, a.config.Self)
 	}
 }
 
@@ -136,7 +136,7 @@ func TestLink_rejectsCallToOldIncarnation(t *testing.T) {
 		return
 	}
 	if !closedByPeer(t, conn) {
-		t.Error("the new incarnation took a call for the former one")
+		t.Error("the new incarnation accepted a call for the old one")
 	}
 }
 
@@ -146,7 +146,7 @@ func TestLink_rejectsWrongNodeAtAddress(t *testing.T) {
 	a, b := eu.listen("a", "1", calls), eu.listen("b", "1", calls)
 	wrong := Address{ID: NewServerID("c", "1"), Host: b.config.Self.Host}
 	if _, err := a.Dial(t.Context(), ProtocolRaft, wrong); err == nil || !strings.Contains(err.Error(), `"b"`) {
-		t.Errorf("called c, met b: %v", err)
+		t.Errorf("dial to c at the address of b: %v, want an error that names b", err)
 	}
 }
 
@@ -161,7 +161,7 @@ func TestLink_rejectsNameThatDiffersFromCertificate(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !closedByPeer(t, conn) {
-		t.Error("a call under a borrowed name was taken")
+		t.Error("accepted a caller whose name differs from its certificate")
 	}
 }
 
@@ -170,7 +170,7 @@ func TestLink_rejectsOtherRegion(t *testing.T) {
 	us, eu := newTestCA(t, "us").listen("a", "1", calls), newTestCA(t, "eu").listen("b", "1", calls)
 	_, err := us.Dial(t.Context(), ProtocolCall, Address{Host: eu.config.Self.Host})
 	if err == nil || !strings.Contains(err.Error(), `region "eu"`) {
-		t.Errorf("call to another region: %v, want a refusal that names it", err)
+		t.Errorf("dial to another region: %v, want an error that names the region", err)
 	}
 }
 
@@ -185,10 +185,10 @@ func TestLink_fenceClosesAndPreventsConnections(t *testing.T) {
 	<-calls
 	b.Fence()
 	if !closedByPeer(t, conn) {
-		t.Error("a connection survived the fence")
+		t.Error("connection is still open after Fence")
 	}
 	if _, err := a.Dial(t.Context(), ProtocolCall, b.config.Self); !errors.Is(err, syscall.ECONNREFUSED) {
-		t.Errorf("dial to a fenced node: %v, want refused", err)
+		t.Errorf("dial to a fenced node: %v, want connection refused", err)
 	}
 	if _, err := b.Dial(t.Context(), ProtocolCall, a.config.Self); !errors.Is(err, errFenced) {
 		t.Errorf("dial by a fenced node: %v, want %v", err, errFenced)

@@ -35,7 +35,7 @@ func (t *Transport) admitCandidate(rpc raft.RPC) {
 	}
 }
 
-var errNotVoter = errors.New("this node has no vote")
+var errNotVoter = errors.New("this node is not a voter")
 
 // checkVoter prevents a nonvoter from requesting votes, since admitCandidate disables that check on the receiving side.
 // A late TimeoutNow request can turn even a nonvoter into a candidate (raft issue 727).

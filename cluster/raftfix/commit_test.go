@@ -17,7 +17,7 @@ func TestLimitCommitIndex_stopsAtLastEntryOfRequest(t *testing.T) {
 			args.Entries = append(args.Entries, &raft.Log{Index: index})
 		}
 		if LimitCommitIndex(args); args.LeaderCommitIndex != test.want {
-			t.Errorf("%+v commits %d", test, args.LeaderCommitIndex)
+			t.Errorf("%+v: got commit index %d", test, args.LeaderCommitIndex)
 		}
 	}
 }

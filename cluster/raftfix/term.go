@@ -6,7 +6,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-var errStaleTerm = errors.New("this node no longer leads in the term of the request")
+var errStaleTerm = errors.New("this node is no longer the leader for the request's term")
 
 // checkTerm returns an error unless this node is still the leader in the given term. There is no upstream issue.
 //

@@ -25,7 +25,7 @@ func (t *Transport) TimeoutNow(
 		*resp = response
 		return err
 	case <-time.After(successorTimeout):
-		return errors.New("the successor does not respond")
+		return errors.New("the target of the leadership transfer did not respond")
 	}
 }
 

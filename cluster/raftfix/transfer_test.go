@@ -22,7 +22,7 @@ func TestTransferWatch_firesOnlyAfterConsecutiveRejectionsInOneTerm(t *testing.T
 		"a write in between":     {[]result{{rejected, 2}, {nil, 2}, {rejected, 2}}, false},
 		"a step-down in between": {[]result{{rejected, 2}, {raft.ErrNotLeader, 2}, {rejected, 2}}, false},
 		"another term":           {[]result{{rejected, 2}, {rejected, 2}, {rejected, 4}}, false},
-		"no end":                 {[]result{{rejected, 2}, {rejected, 2}, {rejected, 2}}, true},
+		"a stuck transfer":       {[]result{{rejected, 2}, {rejected, 2}, {rejected, 2}}, true},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {

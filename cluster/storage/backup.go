@@ -79,7 +79,7 @@ func ReadBackupLabel(r io.Reader) (BackupLabel, error) {
 // belong to the region and cluster of id. If WriteBackup fails, the partial output must be discarded.
 func WriteBackup(w io.Writer, view *state.View, keyring *seal.Keyring, id seal.Identity) error {
 	if have := view.Identity(); !id.SameCluster(seal.Identity{Region: have.Region, Cluster: have.Cluster}) {
-		return fmt.Errorf("write backup: the ledger is of region %q cluster %s, not of region %q cluster %s",
+		return fmt.Errorf("write backup: the ledger belongs to region %q cluster %s, expected region %q cluster %s",
 			have.Region, have.Cluster, id.Region, id.Cluster)
 	}
 	older := slices.DeleteFunc(slices.Compact(view.SecretKeyIDs()), func(id string) bool { return id == keyring.ActiveID() })
@@ -160,7 +160,7 @@ func VerifyBackupOf(r io.Reader, keyring *seal.Keyring, id seal.Identity) (Backu
 	}
 	summary := Summarize(view)
 	if summary.Digest != [sha256.Size]byte(reader.digest.Sum(nil)) {
-		return BackupSummary{}, fmt.Errorf("verify backup: %w: it restores to another state than was saved", errDamagedBackup)
+		return BackupSummary{}, fmt.Errorf("verify backup: %w: the restored state differs from the saved state", errDamagedBackup)
 	}
 	summary.Key, summary.Size = found.Key, reader.size
 	return summary, nil
@@ -201,7 +201,7 @@ func openBackup(r io.Reader, keyring *seal.Keyring, id seal.Identity) (*backupRe
 		return nil, label{}, fmt.Errorf("read backup: %w", err)
 	}
 	if err := found.check(id); err != nil {
-		return nil, label{}, fmt.Errorf("read backup: %w; a backup is restored only into its own cluster", err)
+		return nil, label{}, fmt.Errorf("read backup: %w; a backup can only be restored into the cluster that created it", err)
 	}
 	plain, err := backupBox(keyring, id).NewReader(in, line)
 	if errors.Is(err, seal.ErrUnknownKey) {

@@ -39,7 +39,7 @@ func FuzzReadBackupLabel(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		r := strings.NewReader(text)
 		if _, err := ReadBackupLabel(r); err == nil && !strings.HasPrefix(text, "domicile backup 1 ") {
-			t.Errorf("%q is a backup", text)
+			t.Errorf("%q was accepted as a backup", text)
 		}
 		if read := len(text) - r.Len(); read > maxLabelSize {
 			t.Errorf("read %d bytes", read)

@@ -48,7 +48,7 @@ func TestBackupKeys_includesKeysOfSecrets(t *testing.T) {
 	state.Webhooks.Put(s, &directory.Webhook{ID: "hook", Secret: secret})
 	ring := old.Rotate()
 	if keys, err := BackupKeys(bytes.NewReader(mustWriteBackup(t, s.Publish(), ring))); err != nil || !slices.Equal(keys, []string{old.ActiveID(), ring.ActiveID()}) {
-		t.Errorf("%q, %v", keys, err)
+		t.Errorf("BackupKeys() = %q, %v; want the old and the active key", keys, err)
 	}
 }
 
@@ -59,7 +59,7 @@ func TestBackup_roundTrip(t *testing.T) {
 			view := newBackupView(t, testIdentity, organizations)
 			backup := mustWriteBackup(t, view, ring)
 			if bytes.Contains(backup, []byte(marker)) {
-				t.Error("the backup holds clear text")
+				t.Error("the backup contains plaintext")
 			}
 			var want bytes.Buffer
 			if err := view.Snapshot(&want); err != nil {
@@ -117,20 +117,20 @@ func TestVerifyBackupOf_rejectsInvalidBackups(t *testing.T) {
 		"another region":   {backup, ring, us, errForeignFile, `region "eu"`},
 		"another cluster":  {backup, ring, other, errForeignFile, testIdentity.Cluster},
 		"another key ring": {backup, seal.GenerateKeyring(), testIdentity, seal.ErrUnknownKey, "add the key " + ring.ActiveID()},
-		"relabelled":       {bytes.Replace(backup, []byte(`"eu"`), []byte(`"us"`), 1), ring, us, seal.ErrNotAuthentic, ""},
+		"relabeled":        {bytes.Replace(backup, []byte(`"eu"`), []byte(`"us"`), 1), ring, us, seal.ErrNotAuthentic, ""},
 		"another seq":      {bytes.Replace(backup, []byte(`"seq":10`), []byte(`"seq":11`), 1), ring, testIdentity, seal.ErrNotAuthentic, ""},
 		"newer format":     {bytes.Replace(backup, []byte("backup 1 "), []byte("backup 2 "), 1), ring, testIdentity, nil, "a newer one"},
 		"a snapshot":       {bytes.Replace(backup, []byte("backup 1 "), []byte("snapshot 1 "), 1), ring, testIdentity, seal.ErrNotAuthentic, "no backup file"},
 		"an empty file":    {nil, ring, testIdentity, seal.ErrNotAuthentic, "cut"},
-		"something else":   {bytes.Repeat([]byte("x"), 5000), ring, testIdentity, seal.ErrNotAuthentic, "no backup file"},
-		"an endless label": {bytes.Repeat([]byte("domicile backup "), 500), ring, testIdentity, seal.ErrNotAuthentic, "too long"},
+		"not a backup":     {bytes.Repeat([]byte("x"), 5000), ring, testIdentity, seal.ErrNotAuthentic, "no backup file"},
+		"label too long":   {bytes.Repeat([]byte("domicile backup "), 500), ring, testIdentity, seal.ErrNotAuthentic, "too long"},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			_, err := VerifyBackupOf(bytes.NewReader(test.backup), test.ring, test.id)
 			assertErrorContains(t, err, test.wantText)
 			if test.wantErr != nil && !errors.Is(err, test.wantErr) {
-				t.Errorf("answered %v, want %v", err, test.wantErr)
+				t.Errorf("got error %v, want %v", err, test.wantErr)
 			}
 		})
 	}
@@ -141,7 +141,7 @@ func TestWriteBackup_rejectsLedgerOfAnotherRegion(t *testing.T) {
 	var out bytes.Buffer
 	assertErrorContains(t, WriteBackup(&out, view, seal.GenerateKeyring(), testIdentity), `region "us"`)
 	if out.Len() > 0 {
-		t.Error("something was written")
+		t.Error("WriteBackup wrote data despite the error")
 	}
 }
 
@@ -153,7 +153,7 @@ func TestBackup_detectsCorruption(t *testing.T) {
 		altered := bytes.Clone(backup)
 		altered[at] ^= 1
 		if _, err := VerifyBackupOf(bytes.NewReader(altered), ring, testIdentity); err == nil {
-			t.Errorf("byte %d of %d was altered: no error", at, len(backup))
+			t.Errorf("no error after altering byte %d of %d", at, len(backup))
 		}
 	}
 	for _, size := range []int{line, line + 37, line + 100, len(backup) / 2, len(backup) - 48, len(backup) - 1} {
@@ -162,11 +162,11 @@ func TestBackup_detectsCorruption(t *testing.T) {
 			_, err = io.Copy(io.Discard, plain)
 		}
 		if err == nil {
-			t.Errorf("cut to %d of %d bytes: no error", size, len(backup))
+			t.Errorf("no error after truncating to %d of %d bytes", size, len(backup))
 		}
 	}
 	if _, err := VerifyBackupOf(bytes.NewReader(append(bytes.Clone(backup), 'x')), ring, testIdentity); err == nil {
-		t.Error("a byte was added: no error")
+		t.Error("no error after appending a byte")
 	}
 }
 
@@ -193,7 +193,7 @@ func TestReadBackup_checksDigest(t *testing.T) {
 				t.Fatal(err)
 			}
 			if _, err := io.Copy(io.Discard, plain); !errors.Is(err, errDamagedBackup) {
-				t.Errorf("answered %v", err)
+				t.Errorf("got error %v, want errDamagedBackup", err)
 			}
 		})
 	}
@@ -233,7 +233,7 @@ func TestBackup_restoresIntoFSM(t *testing.T) {
 		t.Fatal(err)
 	}
 	if machine.View().Digest() != view.Digest() {
-		t.Error("another state came back")
+		t.Error("the restored state differs from the original")
 	}
 }
 
@@ -250,7 +250,7 @@ func FuzzReadLabel(f *testing.F) {
 			return
 		}
 		if !bytes.HasPrefix(raw, line) || len(raw)-r.Len() != len(line) {
-			t.Error("read something else than the first line")
+			t.Error("readLabel did not read exactly the first line")
 		}
 		decoded, _, err := readLabel(bytes.NewReader(found.encode(labelBackup)), labelBackup)
 		if err != nil || decoded != found {

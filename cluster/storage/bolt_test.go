@@ -52,10 +52,10 @@ func TestOpen_compactsMostlyEmptyLog(t *testing.T) {
 	s := bench.open(t)
 	after := boltSize(t, bench.dir)
 	if after > before/4 {
-		t.Errorf("%d bytes became %d", before, after)
+		t.Errorf("file size went from %d to %d bytes", before, after)
 	}
 	if _, err := os.Stat(leftover); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("the temporary file is left: %v", err)
+		t.Errorf("the temporary file was not removed: %v", err)
 	}
 	for index := uint64(990); index <= 1000; index++ {
 		if err := s.Logs.GetLog(index, new(raft.Log)); err != nil {
@@ -73,7 +73,7 @@ func TestOpen_compactsMostlyEmptyLog(t *testing.T) {
 		t.Errorf("last index %d, %v", last, err)
 	}
 	if n := strings.Count(bench.log.String(), "compacted the log"); n != 1 {
-		t.Errorf("compacted %d times", n)
+		t.Errorf("compacted %d times, want 1", n)
 	}
 }
 
@@ -90,7 +90,7 @@ func TestOpen_skipsCompactionBelowThresholds(t *testing.T) {
 			bench.settings.compactFree, bench.settings.compactRatio = test.free, test.ratio
 			closeStorage(t, bench.open(t))
 			if after := boltSize(t, bench.dir); after != before {
-				t.Errorf("%d bytes became %d", before, after)
+				t.Errorf("file size went from %d to %d bytes", before, after)
 			}
 		})
 	}
@@ -111,7 +111,7 @@ func TestOpen_succeedsIfCompactionFails(t *testing.T) {
 	s := bench.open(t)
 	defer closeStorage(t, s)
 	if !strings.Contains(bench.log.String(), "cannot compact the log") {
-		t.Error("the case is not set up: nothing failed")
+		t.Error("invalid test setup: compaction did not fail")
 	}
 	if err := s.Logs.GetLog(1000, new(raft.Log)); err != nil {
 		t.Error(err)

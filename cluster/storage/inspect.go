@@ -57,13 +57,13 @@ func inspectSnapshot(dir string, keyring *seal.Keyring, id seal.Identity) error 
 	defer file.Close()
 	found, line, err := readLabel(file, labelSnapshot)
 	if err != nil {
-		return fmt.Errorf("the newest snapshot: %w", err)
+		return fmt.Errorf("inspect the newest snapshot: %w", err)
 	}
 	if err := found.check(id); err != nil {
-		return fmt.Errorf("the newest snapshot: %w", err)
+		return fmt.Errorf("inspect the newest snapshot: %w", err)
 	}
 	if _, err := snapshotBox(keyring, id).NewReader(file, line); err != nil {
-		return fmt.Errorf("the newest snapshot: %w", err)
+		return fmt.Errorf("inspect the newest snapshot: %w", err)
 	}
 	return nil
 }

@@ -24,7 +24,7 @@ const (
 )
 
 // errForeignFile means that a file belongs to another region or cluster. It is returned before anything is decrypted.
-var errForeignFile = errors.New("it belongs to another region or cluster")
+var errForeignFile = errors.New("file belongs to another region or cluster")
 
 // label is the plaintext header of a sealed file. It is the file's first line, so an operator can view it with `head
 // -1`. It is also the additional authenticated data (AAD) for the rest of the file, so it cannot be altered. For
@@ -56,7 +56,7 @@ func (l label) check(id seal.Identity) error {
 	if id.SameCluster(seal.Identity{Region: l.Region, Cluster: l.Cluster}) {
 		return nil
 	}
-	return fmt.Errorf("%w: region %q cluster %s, while this node is of region %q cluster %s", errForeignFile,
+	return fmt.Errorf("%w: found region %q cluster %s, but this node is in region %q cluster %s", errForeignFile,
 		l.Region, l.Cluster, id.Region, id.Cluster)
 }
 
@@ -66,14 +66,14 @@ func readLabel(r io.Reader, kind string) (l label, line []byte, err error) {
 	prefix := []byte("domicile " + kind + " ")
 	rest, ok := bytes.CutPrefix(line, prefix)
 	if !ok && !bytes.HasPrefix(prefix, line) { // a wrong prefix takes precedence over a read error
-		return label{}, nil, fmt.Errorf("%w: this is no %s file", seal.ErrNotAuthentic, kind)
+		return label{}, nil, fmt.Errorf("%w: not a %s file", seal.ErrNotAuthentic, kind)
 	}
 	if err != nil {
 		return label{}, nil, err
 	}
 	format, body, _ := strings.Cut(string(rest), " ")
 	if format != fmt.Sprint(labelFormat) {
-		return label{}, nil, fmt.Errorf("the %s file has format %q, this release knows %d: use the release that wrote it, or a newer one",
+		return label{}, nil, fmt.Errorf("the %s file has format %q, but this release supports format %d; use the release that wrote it or a newer one",
 			kind, format, labelFormat)
 	}
 	if err := json.Unmarshal([]byte(body), &l); err != nil {
@@ -90,7 +90,7 @@ func readLine(r io.Reader) ([]byte, error) {
 	for len(line) < maxLabelSize {
 		_, err := io.ReadFull(r, next[:])
 		if errors.Is(err, io.EOF) {
-			return line, fmt.Errorf("%w: the first line is cut", seal.ErrNotAuthentic)
+			return line, fmt.Errorf("%w: the first line is truncated", seal.ErrNotAuthentic)
 		}
 		if err != nil {
 			return line, fmt.Errorf("read the first line: %w", err)

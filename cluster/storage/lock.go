@@ -41,5 +41,5 @@ func lockDirectory(dir string, timeout time.Duration) (*os.File, error) {
 }
 
 func newInUseError(path string, timeout time.Duration) error {
-	return fmt.Errorf("%s is in use by another process, still after %s: is this node already running?", path, timeout)
+	return fmt.Errorf("%s is in use by another process (waited %s); is this node already running?", path, timeout)
 }

@@ -103,7 +103,7 @@ func (s *sealedLog) GetLog(index uint64, log *raft.Log) error {
 		return err // not wrapped, because raft compares with raft.ErrLogNotFound using ==
 	}
 	if err := s.open(index, &entry); err != nil {
-		return fmt.Errorf("log entry %d cannot be opened: %w", index, err)
+		return fmt.Errorf("cannot decrypt log entry %d: %w", index, err)
 	}
 	*log = entry
 	return nil
@@ -111,7 +111,7 @@ func (s *sealedLog) GetLog(index uint64, log *raft.Log) error {
 
 func (s *sealedLog) open(index uint64, entry *raft.Log) error {
 	if entry.Index != index {
-		return fmt.Errorf("%w: it says it is entry %d", seal.ErrNotAuthentic, entry.Index)
+		return fmt.Errorf("%w: the stored entry has index %d", seal.ErrNotAuthentic, entry.Index)
 	}
 	data, err := s.box.Open(nil, entry.Data, entryAAD(entry, entry.Extensions, false))
 	if err != nil {

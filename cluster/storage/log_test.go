@@ -58,14 +58,14 @@ func TestSealedLog_roundTrip(t *testing.T) {
 		}
 		if got.Index != want.Index || got.Term != want.Term || got.Type != want.Type ||
 			!bytes.Equal(got.Data, want.Data) || !bytes.Equal(got.Extensions, want.Extensions) {
-			t.Errorf("entry %d came back as %+v", want.Index, got)
+			t.Errorf("GetLog(%d) = %+v", want.Index, got)
 		}
 		var raw raft.Log
 		if err := bolt.GetLog(want.Index, &raw); err != nil {
 			t.Fatal(err)
 		}
 		if len(raw.Data) != len(want.Data)+seal.Overhead {
-			t.Errorf("entry %d is stored in %d bytes, %d in clear", want.Index, len(raw.Data), len(want.Data))
+			t.Errorf("entry %d is stored in %d bytes for %d bytes of plaintext", want.Index, len(raw.Data), len(want.Data))
 		}
 	}
 }
@@ -73,7 +73,7 @@ func TestSealedLog_roundTrip(t *testing.T) {
 func TestSealedLog_rejectsAlteredEntries(t *testing.T) {
 	tests := map[string]func(logs map[uint64]*raft.Log) *raft.Log{
 		"data":               func(m map[uint64]*raft.Log) *raft.Log { m[2].Data[len(m[2].Data)-1] ^= 1; return m[2] },
-		"data cut":           func(m map[uint64]*raft.Log) *raft.Log { m[2].Data = m[2].Data[:20]; return m[2] },
+		"data truncated":     func(m map[uint64]*raft.Log) *raft.Log { m[2].Data = m[2].Data[:20]; return m[2] },
 		"data removed":       func(m map[uint64]*raft.Log) *raft.Log { m[2].Data = nil; return m[2] },
 		"salt":               func(m map[uint64]*raft.Log) *raft.Log { m[2].Data[10] ^= 1; return m[2] },
 		"term":               func(m map[uint64]*raft.Log) *raft.Log { m[2].Term++; return m[2] },
@@ -81,12 +81,12 @@ func TestSealedLog_rejectsAlteredEntries(t *testing.T) {
 		"extensions":         func(m map[uint64]*raft.Log) *raft.Log { m[3].Extensions[70] ^= 1; return m[3] },
 		"extensions removed": func(m map[uint64]*raft.Log) *raft.Log { m[3].Extensions = nil; return m[3] },
 		"extensions added":   func(m map[uint64]*raft.Log) *raft.Log { m[2].Extensions = m[3].Extensions; return m[2] },
-		"parts exchanged": func(m map[uint64]*raft.Log) *raft.Log {
+		"data and extensions swapped": func(m map[uint64]*raft.Log) *raft.Log {
 			m[3].Data, m[3].Extensions = m[3].Extensions, m[3].Data
 			return m[3]
 		},
 		"another entry": func(m map[uint64]*raft.Log) *raft.Log { m[2].Data = m[1].Data; return m[2] },
-		"clear text":    func(m map[uint64]*raft.Log) *raft.Log { m[2].Data = bytes.Repeat([]byte("forged"), 30); return m[2] },
+		"plaintext":     func(m map[uint64]*raft.Log) *raft.Log { m[2].Data = bytes.Repeat([]byte("forged"), 30); return m[2] },
 	}
 	for name, alter := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -106,7 +106,7 @@ func TestSealedLog_rejectsAlteredEntries(t *testing.T) {
 			storeEntries(t, bolt, []*raft.Log{altered})
 			err := sealed.GetLog(altered.Index, new(raft.Log))
 			if !errors.Is(err, seal.ErrNotAuthentic) {
-				t.Fatalf("answered %v", err)
+				t.Fatalf("got error %v, want ErrNotAuthentic", err)
 			}
 			assertErrorContains(t, err, fmt.Sprintf("log entry %d cannot be opened", altered.Index))
 		})
@@ -119,7 +119,7 @@ func TestSealedLog_rejectsMovedRecords(t *testing.T) {
 	moved := singleRecordStore{newLogEntries(1, 1, 1)[0]}
 	sealed := newTestSealedLog(t, &moved, seal.GenerateKeyring(), testIdentity)
 	if err := sealed.GetLog(7, new(raft.Log)); !errors.Is(err, seal.ErrNotAuthentic) {
-		t.Errorf("answered %v", err)
+		t.Errorf("got error %v, want ErrNotAuthentic", err)
 	}
 }
 
@@ -142,20 +142,20 @@ func TestSealedLog_isBoundToRegionClusterAndKey(t *testing.T) {
 		id   seal.Identity
 		want error
 	}{
-		"another node of the same place": {ring, seal.Identity{Region: testIdentity.Region, Cluster: testIdentity.Cluster, Node: "eu-2"}, nil},
-		"another region":                 {ring, seal.Identity{Region: "us", Cluster: testIdentity.Cluster}, seal.ErrNotAuthentic},
-		"another cluster":                {ring, seal.Identity{Region: "eu", Cluster: "another"}, seal.ErrNotAuthentic},
-		"another key ring":               {seal.GenerateKeyring(), testIdentity, seal.ErrUnknownKey},
+		"another node of the same cluster": {ring, seal.Identity{Region: testIdentity.Region, Cluster: testIdentity.Cluster, Node: "eu-2"}, nil},
+		"another region":                   {ring, seal.Identity{Region: "us", Cluster: testIdentity.Cluster}, seal.ErrNotAuthentic},
+		"another cluster":                  {ring, seal.Identity{Region: "eu", Cluster: "another"}, seal.ErrNotAuthentic},
+		"another key ring":                 {seal.GenerateKeyring(), testIdentity, seal.ErrUnknownKey},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			var got raft.Log
 			err := newTestSealedLog(t, bolt, test.ring, test.id).GetLog(1, &got)
 			if !errors.Is(err, test.want) {
-				t.Errorf("answered %v, want %v", err, test.want)
+				t.Errorf("got error %v, want %v", err, test.want)
 			}
 			if err != nil && got.Data != nil {
-				t.Error("an error came with data")
+				t.Error("GetLog returned data along with an error")
 			}
 		})
 	}
@@ -190,7 +190,7 @@ func TestSealedLog_usesNewKeyAfterRotation(t *testing.T) {
 	bench.ring = oldRing // lacks the new key
 	_, err := bench.tryOpen()
 	if !errors.Is(err, seal.ErrUnknownKey) {
-		t.Fatalf("answered %v", err)
+		t.Fatalf("got error %v, want ErrUnknownKey", err)
 	}
 }
 

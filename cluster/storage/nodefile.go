@@ -62,20 +62,20 @@ func parseNodeFile(raw []byte) (NodeFile, error) {
 	var record NodeFile
 	decoder := json.NewDecoder(bytes.NewReader(raw))
 	if err := decoder.Decode(&record); err != nil {
-		return record, fmt.Errorf("it is damaged (%w): restore it from a copy, or empty the data directory and let this node join again", err)
+		return record, fmt.Errorf("the file is damaged (%w); restore it from a copy, or empty the data directory and let this node join again", err)
 	}
 	if record.Format != nodeFileFormat {
-		return record, fmt.Errorf("it has format %d, this release knows %d: run the release that wrote it, or a newer one", record.Format, nodeFileFormat)
+		return record, fmt.Errorf("the file has format %d, but this release supports format %d; run the release that wrote it or a newer one", record.Format, nodeFileFormat)
 	}
 	if record.Incarnation == "" {
-		return record, errors.New("it names no incarnation: restore it from a copy, or empty the data directory and let this node join again")
+		return record, errors.New("the file has no incarnation; restore it from a copy, or empty the data directory and let this node join again")
 	}
 	return record, nil
 }
 
 // check returns an error if the data directory does not belong to the node with the given identity.
 func (f NodeFile) check(id seal.Identity) error {
-	const advice = "point the node at its own data directory or certificate; data is never moved between them"
+	const advice = "configure the node with its own data directory and certificate"
 	switch {
 	case f.Region != id.Region:
 		return fmt.Errorf("this data directory belongs to region %q, but the node's certificate is for region %q: %s", f.Region, id.Region, advice)
@@ -95,7 +95,7 @@ func ReadNodeFile(dir string, id seal.Identity) (NodeFile, error) {
 		raw, err = os.ReadFile(filepath.Join(dir, restoringFile))
 	}
 	if errors.Is(err, os.ErrNotExist) {
-		return NodeFile{}, fmt.Errorf("%s is no data directory of a node: it has no %s", dir, nodeFile)
+		return NodeFile{}, fmt.Errorf("%s is not a node's data directory: %s is missing", dir, nodeFile)
 	}
 	if err != nil {
 		return NodeFile{}, fmt.Errorf("read node file: %w", err)
@@ -135,11 +135,10 @@ func createNodeFile(dir string, id seal.Identity) (NodeFile, error) {
 // checkNewDirectory returns an error if a directory without node.json contains a log or an interrupted restore.
 func checkNewDirectory(dir string) error {
 	if _, err := os.Stat(filepath.Join(dir, restoringFile)); err == nil {
-		return errors.New("a restore of this directory was interrupted, and it may be the only copy of the region's data: " +
-			"repeat the restore (domicile restore --from-data)")
+		return errors.New("a restore of this directory was interrupted, and the directory may hold the only copy of the region's data; repeat the restore (domicile restore --from-data)")
 	}
 	if _, err := os.Stat(filepath.Join(dir, boltFile)); err == nil {
-		return fmt.Errorf("the directory holds a log (%s) but does not say whose: restore %s from a copy, or empty the directory and let this node join again",
+		return fmt.Errorf("the directory contains a log (%s) whose owner is unknown; restore %s from a copy, or empty the directory and let this node join again",
 			boltFile, nodeFile)
 	}
 	return nil

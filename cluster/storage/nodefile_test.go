@@ -46,21 +46,21 @@ func TestLoadNodeFile_rejectsInvalidDirectories(t *testing.T) {
 		id       seal.Identity
 		wantText []string
 	}{
-		"another region":  {ownDir, region, []string{`belongs to region "eu"`, `certificate is for region "us"`, "its own data directory"}},
-		"another cluster": {ownDir, cluster, []string{"belongs to cluster " + testIdentity.Cluster, "cluster another", "its own data directory"}},
-		"another node":    {ownDir, node, []string{`belongs to node "eu-1"`, `node "eu-2"`, "its own data directory"}},
-		"newer format":    {dirWithFile(nodeFile, `{"format":2,"region":"eu"}`), testIdentity, []string{"format 2", "a newer one"}},
-		"damaged":         {dirWithFile(nodeFile, `{"format":1,`), testIdentity, []string{"damaged", "join again"}},
-		"empty":           {dirWithFile(nodeFile, ``), testIdentity, []string{"damaged"}},
-		"no incarnation":  {dirWithFile(nodeFile, `{"format":1,"region":"eu"}`), testIdentity, []string{"no incarnation"}},
-		"nobody's log":    {dirWithFile(boltFile, "log"), testIdentity, []string{"does not say whose", "join again"}},
-		"not a directory": {filepath.Join(dirWithFile("file", ""), "file"), testIdentity, []string{"not a directory"}},
+		"another region":        {ownDir, region, []string{`belongs to region "eu"`, `certificate is for region "us"`, "its own data directory"}},
+		"another cluster":       {ownDir, cluster, []string{"belongs to cluster " + testIdentity.Cluster, "cluster another", "its own data directory"}},
+		"another node":          {ownDir, node, []string{`belongs to node "eu-1"`, `node "eu-2"`, "its own data directory"}},
+		"newer format":          {dirWithFile(nodeFile, `{"format":2,"region":"eu"}`), testIdentity, []string{"format 2", "a newer one"}},
+		"damaged":               {dirWithFile(nodeFile, `{"format":1,`), testIdentity, []string{"damaged", "join again"}},
+		"empty":                 {dirWithFile(nodeFile, ``), testIdentity, []string{"damaged"}},
+		"no incarnation":        {dirWithFile(nodeFile, `{"format":1,"region":"eu"}`), testIdentity, []string{"no incarnation"}},
+		"log without node.json": {dirWithFile(boltFile, "log"), testIdentity, []string{"does not say whose", "join again"}},
+		"not a directory":       {filepath.Join(dirWithFile("file", ""), "file"), testIdentity, []string{"not a directory"}},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			_, created, err := LoadNodeFile(test.dir, test.id)
 			if created {
-				t.Error("created")
+				t.Error("created = true, want false")
 			}
 			assertErrorContains(t, err, test.wantText...)
 		})

@@ -27,8 +27,7 @@ func repairLog(logs raft.LogStore, newest *raft.SnapshotMeta, logger *slog.Logge
 		covered = newest.Index
 	}
 	if first > covered+1 {
-		return fmt.Errorf("the log begins at entry %d, but the newest snapshot ends at entry %d: entries between are lost. "+
-			"Put the missing snapshot back, or empty the data directory and let this node join again", first, covered)
+		return fmt.Errorf("the log begins at entry %d, but the newest snapshot ends at entry %d, so the entries in between are missing; restore the missing snapshot, or empty the data directory and let this node join again", first, covered)
 	}
 	if newest == nil {
 		return truncateStaleTail(logs, 0, 0, last, logger)
@@ -44,7 +43,7 @@ func repairLog(logs raft.LogStore, newest *raft.SnapshotMeta, logger *slog.Logge
 	if err := logs.DeleteRange(first, last); err != nil {
 		return fmt.Errorf("delete the log that contradicts snapshot %s: %w", newest.ID, err)
 	}
-	logger.Warn("deleted a log that contradicted the newest snapshot; none of it was committed beyond the snapshot",
+	logger.Warn("deleted a log that contradicted the newest snapshot; no committed entries were lost",
 		"first", first, "last", last, "snapshot", newest.ID, "entry_term", entry.Term, "snapshot_term", newest.Term)
 	return nil
 }
@@ -79,9 +78,9 @@ func truncateStaleTail(logs raft.LogStore, covered, coveredTerm, last uint64, lo
 		return nil
 	}
 	if err := logs.DeleteRange(keep+1, last); err != nil {
-		return fmt.Errorf("cut off the end of the log: %w", err)
+		return fmt.Errorf("truncate the log: %w", err)
 	}
-	logger.Warn("cut off the end of the log, which a failed write had left; none of it was committed",
+	logger.Warn("truncated uncommitted entries that a failed write left at the end of the log",
 		"first", keep+1, "last", last, "term", term)
 	return nil
 }

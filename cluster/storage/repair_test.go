@@ -15,18 +15,18 @@ func TestOpen_repairsLogToMatchSnapshot(t *testing.T) {
 		wantLast uint64 // last log index after the repair, or 0 for an empty log
 		wantErr  string
 	}{
-		"new":                            {nil, 0, 0, 0, ""},
-		"no snapshot yet":                {newLogEntries(1, 20, 1), 0, 0, 20, ""},
-		"agrees":                         {newLogEntries(1, 20, 1), 10, 1, 20, ""},
-		"agrees, compacted":              {newLogEntries(11, 20, 1), 10, 1, 20, ""},
-		"only a snapshot":                {nil, 10, 1, 0, ""},
-		"shorter than the snapshot":      {newLogEntries(1, 5, 1), 10, 2, 5, ""},
-		"contradicts the snapshot":       {newLogEntries(1, 20, 1), 10, 2, 0, ""},
-		"contradicts at its last entry":  {newLogEntries(1, 10, 1), 10, 2, 0, ""},
-		"contradicts at its first entry": {newLogEntries(10, 20, 3), 10, 4, 0, ""},
-		"hole after a restored backup":   {append(newLogEntries(1, 9, 1), newLogEntries(11, 20, 1)...), 10, 1, 20, ""},
-		"does not reach the snapshot":    {newLogEntries(12, 20, 1), 10, 1, 0, "begins at entry 12"},
-		"compacted without any snapshot": {newLogEntries(12, 20, 1), 0, 0, 0, "ends at entry 0"},
+		"new":                             {nil, 0, 0, 0, ""},
+		"no snapshot yet":                 {newLogEntries(1, 20, 1), 0, 0, 20, ""},
+		"matches the snapshot":            {newLogEntries(1, 20, 1), 10, 1, 20, ""},
+		"matches the snapshot, compacted": {newLogEntries(11, 20, 1), 10, 1, 20, ""},
+		"only a snapshot":                 {nil, 10, 1, 0, ""},
+		"shorter than the snapshot":       {newLogEntries(1, 5, 1), 10, 2, 5, ""},
+		"contradicts the snapshot":        {newLogEntries(1, 20, 1), 10, 2, 0, ""},
+		"contradicts at its last entry":   {newLogEntries(1, 10, 1), 10, 2, 0, ""},
+		"contradicts at its first entry":  {newLogEntries(10, 20, 3), 10, 4, 0, ""},
+		"gap after a restored backup":     {append(newLogEntries(1, 9, 1), newLogEntries(11, 20, 1)...), 10, 1, 20, ""},
+		"gap between snapshot and log":    {newLogEntries(12, 20, 1), 10, 1, 0, "begins at entry 12"},
+		"compacted without any snapshot":  {newLogEntries(12, 20, 1), 0, 0, 0, "ends at entry 0"},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -76,15 +76,15 @@ func TestOpen_truncatesLogTailWithLowerTerm(t *testing.T) {
 		term     uint64
 		wantLast uint64
 	}{
-		"as measured":                   {log(5, 7, 5, 5), 0, 0, 2},
-		"one entry":                     {log(5, 5, 7, 6), 0, 0, 3},
-		"of two terms":                  {log(5, 9, 6, 7), 0, 0, 2},
-		"a long one":                    {long, 0, 0, 200},
-		"behind a snapshot":             {log(5, 7, 7, 5, 5), 2, 7, 3},
-		"all that is behind a snapshot": {log(5, 7, 5, 5), 2, 7, 2},
-		"in order":                      {log(1, 1, 2, 5, 5), 0, 0, 5},
-		"followed by a newer leader":    {log(5, 7, 5, 8), 0, 0, 4}, // may be committed, so nothing is removed
-		"covered by the snapshot":       {log(5, 7, 5, 5), 9, 9, 4},
+		"two entries":                  {log(5, 7, 5, 5), 0, 0, 2},
+		"one entry":                    {log(5, 5, 7, 6), 0, 0, 3},
+		"entries of two terms":         {log(5, 9, 6, 7), 0, 0, 2},
+		"longest tail":                 {long, 0, 0, 200},
+		"after a snapshot":             {log(5, 7, 7, 5, 5), 2, 7, 3},
+		"all entries after a snapshot": {log(5, 7, 5, 5), 2, 7, 2},
+		"in order":                     {log(1, 1, 2, 5, 5), 0, 0, 5},
+		"followed by a newer leader":   {log(5, 7, 5, 8), 0, 0, 4}, // may be committed, so nothing is removed
+		"covered by the snapshot":      {log(5, 7, 5, 5), 9, 9, 4},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -107,7 +107,7 @@ func TestOpen_truncatesLogTailWithLowerTerm(t *testing.T) {
 				want = 1
 			}
 			if got := strings.Count(bench.log.String(), "cut off the end of the log"); got != want {
-				t.Errorf("the log says so %d times, want %d", got, want)
+				t.Errorf("the truncation was logged %d times, want %d", got, want)
 			}
 		})
 	}

@@ -114,7 +114,7 @@ func (r *resealer) watchKeyring(ctx context.Context, stable raft.StableStore) {
 }
 
 func (r *resealer) warn(err error) {
-	r.config.Logger.Warn("the disk could not be sealed with the active key, and needs the older keys until another attempt succeeds", "error", err)
+	r.config.Logger.Warn("cannot reseal the disk with the active key; older keys are still needed until a retry succeeds", "error", err)
 }
 
 // reseal switches the disk to the node's active key, and rewrites what is sealed with other keys.
@@ -123,7 +123,7 @@ func (r *resealer) reseal(ctx context.Context, stable raft.StableStore) error {
 	r.soleKey.Store("")
 	next := r.nodeRing.Clone()
 	if current := r.config.Keyring.ActiveID(); !slices.Contains(next.IDs(), current) {
-		return fmt.Errorf("the key ring lacks key %s, which the disk is sealed with", current)
+		return fmt.Errorf("the disk is sealed with key %s, which is missing from the key ring", current)
 	}
 	if err := stable.Set([]byte(sealedWithKey), []byte(severalKeys)); err != nil {
 		return err
@@ -135,10 +135,10 @@ func (r *resealer) reseal(ctx context.Context, stable raft.StableStore) error {
 
 	r.config.Logger.Info("sealing the log and the snapshots with the active key", "key", next.ActiveID())
 	if err := r.resealSnapshots(ctx); err != nil {
-		return fmt.Errorf("snapshots: %w", err)
+		return fmt.Errorf("reseal snapshots: %w", err)
 	}
 	if err := r.resealLog(ctx); err != nil {
-		return fmt.Errorf("log: %w", err)
+		return fmt.Errorf("reseal log: %w", err)
 	}
 	if err := r.recordSoleKey(stable, next.ActiveID()); err != nil {
 		return err

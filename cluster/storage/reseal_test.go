@@ -201,7 +201,7 @@ func TestReseal_waitsForSnapshotStartedWithOldKey(t *testing.T) {
 	sink, err := s.Snapshots.Create(raft.SnapshotVersionMax, 9, 1, raft.Configuration{}, 1, transport)
 	requireNoError(t, err)
 	bench.ring.Replace(bench.ring.Rotate())
-	waitUntil(t, "it waits or is done", func() bool { return s.IsResealed() || strings.Contains(bench.log.String(), "waiting for a snapshot") })
+	waitUntil(t, "the resealer is waiting or done", func() bool { return s.IsResealed() || strings.Contains(bench.log.String(), "waiting for a snapshot") })
 	_, err = sink.Write([]byte(marker))
 	requireNoError(t, err, sink.Close())
 	waitUntil(t, "the disk is resealed", s.IsResealed)
@@ -222,7 +222,7 @@ func TestReseal_requiresFreeSpaceAndResumesAfterRestart(t *testing.T) {
 	s, first := bench.open(t), bench.ring.ActiveID()
 	bench.ring.Replace(bench.ring.Rotate())
 	second := bench.ring.ActiveID()
-	waitUntil(t, "it asks for room", func() bool { return strings.Contains(bench.log.String(), "make room") })
+	waitUntil(t, "the resealer reports low disk space", func() bool { return strings.Contains(bench.log.String(), "make room") })
 	storeEntries(t, s.Logs, newLogEntries(1, 3, 1))
 	closeStorage(t, s)
 

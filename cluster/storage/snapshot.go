@@ -156,12 +156,12 @@ func (s *sealedSnapshots) unseal(meta *raft.SnapshotMeta, file io.Reader) (plain
 		return nil, 0, err
 	}
 	if !bytes.Equal(line, s.labelLine(meta.Index, meta.Term)) {
-		return nil, 0, fmt.Errorf("%w: it is of entry %d in term %d, while its meta.json says entry %d in term %d",
+		return nil, 0, fmt.Errorf("%w: the snapshot is labeled entry %d in term %d, but meta.json has entry %d in term %d",
 			seal.ErrNotAuthentic, found.Index, found.Term, meta.Index, meta.Term)
 	}
 	size, ok := plainSize(meta.Size - int64(len(line)))
 	if !ok {
-		return nil, 0, fmt.Errorf("%w: a sealed snapshot never has %d bytes", seal.ErrNotAuthentic, meta.Size)
+		return nil, 0, fmt.Errorf("%w: %d bytes is not a valid size for a sealed snapshot", seal.ErrNotAuthentic, meta.Size)
 	}
 	plain, err = s.box.NewReader(file, line)
 	return plain, size, err
@@ -182,7 +182,7 @@ func (s *sealedSnapshots) readNewest(restore func(io.Reader) error) (*raft.Snaps
 	if newest == "" {
 		return nil, nil
 	}
-	const advice = "put it right, or empty the data directory and let this node join again"
+	const advice = "fix the cause, or empty the data directory and let this node join again"
 	if len(metas) == 0 || metas[0].ID != newest {
 		return nil, fmt.Errorf("the newest snapshot %s has no readable meta.json: %s", newest, advice)
 	}
@@ -281,7 +281,7 @@ func (k *sealedSink) finish() error {
 		return fmt.Errorf("close snapshot: %w", errors.Join(err, k.inner.Cancel()))
 	}
 	if size, ok := plainSize(k.sealed); !ok || size != k.plain {
-		err := fmt.Errorf("%d bytes were sealed into %d, which should hold %d", k.plain, k.sealed, size)
+		err := fmt.Errorf("%d plaintext bytes produced %d encrypted bytes, which corresponds to %d plaintext bytes", k.plain, k.sealed, size)
 		return fmt.Errorf("close snapshot: %w", errors.Join(err, k.inner.Cancel()))
 	}
 	// raft syncs the snapshot's two files and the parent directory, but not the snapshot's own directory (raft issue
@@ -306,7 +306,7 @@ func (k *sealedSink) Cancel() error {
 		return nil
 	}
 	k.closed = true
-	k.err = errors.New("close snapshot: it was cancelled")
+	k.err = errors.New("close snapshot: already canceled")
 	return errors.Join(k.file.Close(), k.inner.Cancel())
 }
 

@@ -175,7 +175,7 @@ func TestFollower_installsSnapshot(t *testing.T) {
 	leader.join(t, follower)
 	waitForEqualStates(t, leader, follower)
 	if got := follower.machine.restoreCount(); got != 1 {
-		t.Errorf("%d restores", got)
+		t.Errorf("got %d restores, want 1", got)
 	}
 	leader.applyEntries(t, 3)
 	waitForEqualStates(t, leader, follower)
@@ -183,10 +183,10 @@ func TestFollower_installsSnapshot(t *testing.T) {
 	sent, content := readNewestSnapshot(t, leader.storage)
 	received, installed := readNewestSnapshot(t, follower.storage)
 	if !bytes.Equal(content, installed) || len(content) < 2*sealedChunk {
-		t.Errorf("%d bytes were installed as %d", len(content), len(installed))
+		t.Errorf("the leader's snapshot has %d bytes, the follower's has %d", len(content), len(installed))
 	}
 	if sent.Size != received.Size || sent.Index != received.Index || sent.Term != received.Term {
-		t.Errorf("%+v was installed as %+v", sent, received)
+		t.Errorf("the leader has snapshot %+v, the follower has %+v", sent, received)
 	}
 	assertNoPlaintext(t, leaderBench.dir)
 	assertNoPlaintext(t, followerBench.dir)
@@ -224,7 +224,7 @@ func TestRepair_endsSnapshotInstallLoop(t *testing.T) {
 
 	follower := startRaft(t, bench, "b", 10240)
 	leader.join(t, follower)
-	pollUntil(t, "the loop", func() bool { return follower.machine.restoresWithoutProgress() >= 3 })
+	pollUntil(t, "repeated snapshot installs", func() bool { return follower.machine.restoresWithoutProgress() >= 3 })
 	follower.stop(t)
 
 	follower = startRaft(t, bench, "b", 10240)
@@ -262,7 +262,7 @@ func TestBackup_restoresThroughRaft(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !bytes.Equal(leader.machine.content(), want.Bytes()) {
-		t.Error("another state came back")
+		t.Error("the restored state differs from the original")
 	}
 	// The log now has a gap at the index of the restored snapshot. The node must still be able to restart.
 	leader.applyEntries(t, 2)

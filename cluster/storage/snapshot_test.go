@@ -39,7 +39,7 @@ func TestSnapshot_roundTrip(t *testing.T) {
 			id := takeSnapshot(t, s.Snapshots, uint64(10+i), 3, content)
 			meta, got := readSnapshot(t, s.Snapshots, id)
 			if !bytes.Equal(got, content) {
-				t.Errorf("%d bytes came back, other ones", len(got))
+				t.Errorf("read %d bytes that differ from the written content", len(got))
 			}
 			if meta.Size != int64(size) || meta.Index != uint64(10+i) || meta.Term != 3 || meta.ID != id {
 				t.Errorf("meta %+v", meta)
@@ -70,7 +70,7 @@ func TestPlainSize(t *testing.T) {
 		}
 		known[int64(out.Len())] = size
 		if got, ok := plainSize(int64(out.Len())); got != size || !ok {
-			t.Errorf("%d bytes hold %d, plainSize says %d %v", out.Len(), size, got, ok)
+			t.Errorf("a stream of %d bytes holds %d bytes, but plainSize returned %d, %v", out.Len(), size, got, ok)
 		}
 	}
 	last := int64(-1)
@@ -80,7 +80,7 @@ func TestPlainSize(t *testing.T) {
 			continue
 		}
 		if size != last+1 {
-			t.Fatalf("%d bytes hold %d after %d", sealed, size, last)
+			t.Fatalf("plainSize(%d) = %d, but the previous valid size was %d", sealed, size, last)
 		}
 		last = size
 	}
@@ -106,7 +106,7 @@ func TestSnapshotSink_cancelAndCloseAreIdempotent(t *testing.T) {
 		}
 	}
 	if err := canceled.Close(); err == nil {
-		t.Error("a cancelled snapshot can be closed")
+		t.Error("Close succeeded after Cancel")
 	}
 	if metas, err := s.Snapshots.List(); err != nil || len(metas) != 0 {
 		t.Errorf("after Cancel: %+v, %v", metas, err)
@@ -144,7 +144,7 @@ func TestOpen_removesUnfinishedSnapshots(t *testing.T) {
 	s = bench.open(t)
 	defer closeStorage(t, s)
 	if _, err := os.Stat(unfinished); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("still there: %v", err)
+		t.Errorf("the unfinished snapshot was not removed: %v", err)
 	}
 	if metas, err := s.Snapshots.List(); err != nil || len(metas) != 1 || metas[0].Index != 5 {
 		t.Errorf("snapshots %+v, %v", metas, err)
@@ -196,21 +196,21 @@ func TestOpen_rejectsInvalidNewestSnapshot(t *testing.T) {
 		wantErr  error
 		wantText []string
 	}{
-		"another region":       {nil, seal.Identity{Region: "us", Cluster: testIdentity.Cluster}, ring, errForeignFile, []string{`region "eu"`, `region "us"`}},
-		"another cluster":      {nil, seal.Identity{Region: "eu", Cluster: "another"}, ring, errForeignFile, []string{testIdentity.Cluster}},
-		"another key ring":     {nil, testIdentity, seal.GenerateKeyring(), seal.ErrUnknownKey, []string{"unknown key: " + ring.ActiveID()}},
-		"altered label":        {flip(60), testIdentity, ring, nil, nil},
-		"altered at the end":   {flip(-1), testIdentity, ring, seal.ErrNotAuthentic, nil},
-		"altered in between":   {flip(-100_000), testIdentity, ring, seal.ErrNotAuthentic, []string{"chunk"}},
-		"cut by a byte":        {truncate(1), testIdentity, ring, seal.ErrNotAuthentic, nil},
-		"cut by a chunk":       {truncate(sealedChunk + sealedTag), testIdentity, ring, seal.ErrNotAuthentic, nil},
-		"cut to the label":     {func(state []byte) []byte { return state[:bytes.IndexByte(state, '\n')+1] }, testIdentity, ring, seal.ErrNotAuthentic, nil},
-		"empty":                {func([]byte) []byte { return nil }, testIdentity, ring, seal.ErrNotAuthentic, nil},
-		"not one of ours":      {func([]byte) []byte { return []byte("state\n") }, testIdentity, ring, seal.ErrNotAuthentic, []string{"no snapshot file"}},
-		"of a newer release":   {func(s []byte) []byte { return bytes.Replace(s, []byte("snapshot 1"), []byte("snapshot 2"), 1) }, testIdentity, ring, nil, []string{"a newer one"}},
-		"relabelled":           {func(s []byte) []byte { return bytes.Replace(s, []byte(`"eu"`), []byte(`"us"`), 1) }, seal.Identity{Region: "us", Cluster: testIdentity.Cluster}, ring, seal.ErrNotAuthentic, nil},
-		"of another index":     {func(s []byte) []byte { return bytes.Replace(s, []byte(`"index":20`), []byte(`"index":21`), 1) }, testIdentity, ring, seal.ErrNotAuthentic, []string{"entry 21", "entry 20"}},
-		"the older one's file": {nil, testIdentity, ring, seal.ErrNotAuthentic, []string{"entry 10", "entry 20"}},
+		"another region":            {nil, seal.Identity{Region: "us", Cluster: testIdentity.Cluster}, ring, errForeignFile, []string{`region "eu"`, `region "us"`}},
+		"another cluster":           {nil, seal.Identity{Region: "eu", Cluster: "another"}, ring, errForeignFile, []string{testIdentity.Cluster}},
+		"another key ring":          {nil, testIdentity, seal.GenerateKeyring(), seal.ErrUnknownKey, []string{"unknown key: " + ring.ActiveID()}},
+		"altered label":             {flip(60), testIdentity, ring, nil, nil},
+		"altered at the end":        {flip(-1), testIdentity, ring, seal.ErrNotAuthentic, nil},
+		"altered in the middle":     {flip(-100_000), testIdentity, ring, seal.ErrNotAuthentic, []string{"chunk"}},
+		"truncated by a byte":       {truncate(1), testIdentity, ring, seal.ErrNotAuthentic, nil},
+		"truncated by a chunk":      {truncate(sealedChunk + sealedTag), testIdentity, ring, seal.ErrNotAuthentic, nil},
+		"truncated after the label": {func(state []byte) []byte { return state[:bytes.IndexByte(state, '\n')+1] }, testIdentity, ring, seal.ErrNotAuthentic, nil},
+		"empty":                     {func([]byte) []byte { return nil }, testIdentity, ring, seal.ErrNotAuthentic, nil},
+		"not a snapshot":            {func([]byte) []byte { return []byte("state\n") }, testIdentity, ring, seal.ErrNotAuthentic, []string{"no snapshot file"}},
+		"newer format":              {func(s []byte) []byte { return bytes.Replace(s, []byte("snapshot 1"), []byte("snapshot 2"), 1) }, testIdentity, ring, nil, []string{"a newer one"}},
+		"relabeled":                 {func(s []byte) []byte { return bytes.Replace(s, []byte(`"eu"`), []byte(`"us"`), 1) }, seal.Identity{Region: "us", Cluster: testIdentity.Cluster}, ring, seal.ErrNotAuthentic, nil},
+		"another index":             {func(s []byte) []byte { return bytes.Replace(s, []byte(`"index":20`), []byte(`"index":21`), 1) }, testIdentity, ring, seal.ErrNotAuthentic, []string{"entry 21", "entry 20"}},
+		"the older one's file":      {nil, testIdentity, ring, seal.ErrNotAuthentic, []string{"entry 10", "entry 20"}},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -233,7 +233,7 @@ func TestOpen_rejectsInvalidNewestSnapshot(t *testing.T) {
 			bench.id, bench.ring = test.id, test.ring
 			bench.restore = func(in io.Reader) error {
 				if _, err := io.Copy(io.Discard, in); err != nil {
-					return errors.New("what does not say why it is damaged")
+					return errors.New("generic restore error that hides the cause")
 				}
 				return nil
 			}
@@ -243,7 +243,7 @@ func TestOpen_rejectsInvalidNewestSnapshot(t *testing.T) {
 			}
 			assertErrorContains(t, err, append(test.wantText, newest, "join again")...)
 			if test.wantErr != nil && !errors.Is(err, test.wantErr) {
-				t.Errorf("answered %v, want %v", err, test.wantErr)
+				t.Errorf("got error %v, want %v", err, test.wantErr)
 			}
 		})
 	}
@@ -272,12 +272,12 @@ func TestOpen_restoresTheNewestSnapshot(t *testing.T) {
 	_, err := bench.tryOpen()
 	assertErrorContains(t, err, newest)
 	if !errors.Is(err, restoreErr) {
-		t.Errorf("answered %v", err)
+		t.Errorf("got error %v, want the error from Restore", err)
 	}
 }
 
 func TestOpen_rejectsSnapshotWithInvalidMetadata(t *testing.T) {
-	for name, meta := range map[string]string{"damaged": `{"Versi`, "of an unknown version": `{"Version":99}`} {
+	for name, meta := range map[string]string{"damaged": `{"Versi`, "unknown version": `{"Version":99}`} {
 		t.Run(name, func(t *testing.T) {
 			bench := newFixture(t)
 			s := bench.open(t)
@@ -315,17 +315,17 @@ func TestSnapshot_isDiscardedAfterWriteError(t *testing.T) {
 	k := sink.(*sealedSink)
 	k.inner = failingSink{k.inner}
 	if _, err := sink.Write(make([]byte, 1<<20)); !errors.Is(err, io.ErrShortWrite) {
-		t.Errorf("Write answered %v", err)
+		t.Errorf("Write returned %v, want io.ErrShortWrite", err)
 	}
 	if err := sink.Close(); !errors.Is(err, io.ErrShortWrite) {
-		t.Errorf("Close answered %v", err)
+		t.Errorf("Close returned %v, want io.ErrShortWrite", err)
 	}
 	if err := sink.Close(); err == nil {
-		t.Error("a second Close says that all is well")
+		t.Error("the second Close succeeded, want an error")
 	}
 	names, err := filepath.Glob(filepath.Join(bench.dir, snapshotDirectory, "*"))
 	if err != nil || len(names) != 0 {
-		t.Errorf("left: %q, %v", names, err)
+		t.Errorf("leftover files: %q, %v", names, err)
 	}
 }
 

@@ -55,7 +55,7 @@ func (s *spaceMonitor) Healthy() error {
 	if low == nil {
 		return nil
 	}
-	return fmt.Errorf("%w: %d MiB are free on the disk of %s, and below %d MiB writes are refused: make room or enlarge the disk",
+	return fmt.Errorf("%w: only %d MiB free on the disk that holds %s, and writes are rejected below %d MiB; make room or enlarge the disk",
 		ErrLowSpace, low.free>>20, s.dir, low.limit>>20)
 }
 
@@ -89,13 +89,13 @@ func (s *spaceMonitor) measure() {
 	if free >= limit {
 		s.low.Store(nil)
 		if wasLow {
-			s.logger.Info("the disk has room again", "free_bytes", free, "limit_bytes", limit)
+			s.logger.Info("the disk has enough free space again", "free_bytes", free, "limit_bytes", limit)
 		}
 		return
 	}
 	s.low.Store(&lowSpace{free: free, limit: limit})
 	if !wasLow {
-		s.logger.Error("the disk is nearly full: writes are refused", "free_bytes", free, "limit_bytes", limit)
+		s.logger.Error("the disk is nearly full; rejecting writes", "free_bytes", free, "limit_bytes", limit)
 	}
 }
 
@@ -109,7 +109,7 @@ func (s Settings) MinFreeBytes(total uint64) uint64 {
 func (s Settings) checkFreeSpace(dir string, size int64) error {
 	free, total, err := s.DiskSpace(dir)
 	if need := s.MinFreeBytes(total) + uint64(max(size, 0)); err == nil && free < need {
-		return fmt.Errorf("it needs %d MiB free on the disk of %s: make room or enlarge the disk", need>>20+1, dir)
+		return fmt.Errorf("resealing needs %d MiB free on the disk that holds %s; make room or enlarge the disk", need>>20+1, dir)
 	}
 	return nil // spaceMonitor logs measurement errors
 }

@@ -142,11 +142,11 @@ func takeSnapshot(t *testing.T, s raft.SnapshotStore, index, term uint64, conten
 func assertErrorContains(t *testing.T, err error, parts ...string) {
 	t.Helper()
 	if err == nil {
-		t.Fatalf("no error, want one with %q", parts)
+		t.Fatalf("got no error, want one that contains %q", parts)
 	}
 	for _, part := range parts {
 		if !strings.Contains(err.Error(), part) {
-			t.Errorf("error %q does not say %q", err, part)
+			t.Errorf("error %q does not contain %q", err, part)
 		}
 	}
 }
@@ -157,7 +157,7 @@ func pollUntil(t *testing.T, what string, ok func() bool) {
 	deadline := time.Now().Add(20 * time.Second)
 	for !ok() {
 		if time.Now().After(deadline) {
-			t.Fatalf("still waiting for: %s", what)
+			t.Fatalf("timed out waiting for %s", what)
 		}
 		time.Sleep(2 * time.Millisecond)
 	}
@@ -184,7 +184,7 @@ func assertNoPlaintext(t *testing.T, dir string) {
 		files++
 		content, err := os.ReadFile(path)
 		if bytes.Contains(content, []byte(marker)) {
-			t.Errorf("%s holds clear text", path)
+			t.Errorf("%s contains plaintext", path)
 		}
 		return err
 	})
@@ -243,17 +243,17 @@ func TestStorage_persistsAcrossRestarts(t *testing.T) {
 			t.Fatal(err)
 		}
 		if !bytes.Equal(got.Data, want.Data) || got.Term != 3 || !got.AppendedAt.Equal(want.AppendedAt) {
-			t.Errorf("entry %d came back as %+v", want.Index, got)
+			t.Errorf("GetLog(%d) = %+v", want.Index, got)
 		}
 	}
 	if term, err := s.Stable.GetUint64([]byte("CurrentTerm")); term != 3 || err != nil {
 		t.Errorf("term %d, %v", term, err)
 	}
 	if _, err := s.Stable.Get([]byte("absent")); err == nil || err.Error() != "not found" {
-		t.Errorf("an absent key answers %v; raft wants the words \"not found\"", err)
+		t.Errorf("Get of a missing key returned %v; raft requires the text \"not found\"", err)
 	}
 	if err := s.Logs.GetLog(31, new(raft.Log)); !errors.Is(err, raft.ErrLogNotFound) {
-		t.Errorf("an absent entry answers %v", err)
+		t.Errorf("GetLog of a missing entry returned %v, want ErrLogNotFound", err)
 	}
 	metas, err := s.Snapshots.List()
 	if err != nil || len(metas) != 1 || metas[0].Size != int64(len(content)) {
@@ -316,7 +316,7 @@ func TestOpen_failsIfDirectoryIsLocked(t *testing.T) {
 	_, err = second.tryOpen()
 	assertErrorContains(t, err, bench.dir, "in use by another process", "is this node already running?")
 	if strings.Contains(bench.log.String(), "removed") {
-		t.Error("the second process removed what the first is writing")
+		t.Error("the second process removed a snapshot that the first is still writing")
 	}
 }
 
@@ -378,7 +378,7 @@ func TestLogBytes_countsBytesSinceSnapshot(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := s.LogBytes(); got <= want {
-		t.Errorf("an unfinished snapshot covers entries: %d bytes", got)
+		t.Errorf("LogBytes() = %d, but an unfinished snapshot must not reduce it", got)
 	}
 	if err := sink.Close(); err != nil {
 		t.Fatal(err)

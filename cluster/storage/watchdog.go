@@ -156,7 +156,7 @@ func (w *watchdog) checkCalls(now time.Time) (op string, d time.Duration) {
 	w.mu.Unlock()
 	for _, call := range warn {
 		w.metrics.slowCalls.WithLabelValues(call.op).Inc()
-		w.logger.Warn("a call to the disk is slow", "op", call.op, "running", now.Sub(call.start))
+		w.logger.Warn("a disk operation is slow", "op", call.op, "running", now.Sub(call.start))
 	}
 	if oldest == nil {
 		w.slowest.Store(nil)

@@ -42,7 +42,7 @@ func newWatchdogFixture(t *testing.T, disk Faults) (*fixture, chan string) {
 	bench.settings.Faults = disk
 	bench.onStall = func(op string, d time.Duration) {
 		if d <= bench.stall {
-			t.Errorf("alarm after %s", d)
+			t.Errorf("OnStall was called too early, after %s", d)
 		}
 		stalls <- op
 	}
@@ -75,11 +75,11 @@ func TestWatchdog_detectsHangingCalls(t *testing.T) {
 			pollUntil(t, "unhealthy storage", func() bool { return errors.Is(s.Healthy(), ErrStalled) })
 			assertErrorContains(t, s.Healthy(), "storage_stalled", op)
 			if got := <-stalls; got != op {
-				t.Errorf("alarm for %s", got)
+				t.Errorf("unexpected stall reported for %s", got)
 			}
 			select {
 			case err := <-done:
-				t.Fatalf("the hanging call was answered: %v", err)
+				t.Fatalf("the hanging call returned early: %v", err)
 			default:
 			}
 			disk.release <- struct{}{}
@@ -111,14 +111,14 @@ func TestWatchdog_reportsStallOnlyOnce(t *testing.T) {
 			return metricValue(t, s.metrics.slowCalls.WithLabelValues(OpStoreLogs)) > before
 		})
 		start := time.Now()
-		pollUntil(t, "time for an alarm", func() bool { return time.Since(start) > 2*bench.stall })
+		pollUntil(t, "the stall timeout to pass", func() bool { return time.Since(start) > 2*bench.stall })
 		disk.release <- struct{}{}
 		if err := <-done; err != nil {
 			t.Fatal(err)
 		}
 	}
 	if len(stalls) != 1 {
-		t.Errorf("%d alarms", len(stalls))
+		t.Errorf("OnStall was called %d times, want 1", len(stalls))
 	}
 }
 
@@ -138,7 +138,7 @@ func TestWatchdog_doesNotReportSlowCallAsStall(t *testing.T) {
 	}
 	pollUntil(t, "healthy storage", func() bool { return s.Healthy() == nil })
 	if len(stalls) != 0 {
-		t.Errorf("alarm for %s", <-stalls)
+		t.Errorf("unexpected stall reported for %s", <-stalls)
 	}
 }
 
@@ -154,7 +154,7 @@ func TestWatchdog_ignoresProcessPause(t *testing.T) {
 		t.Errorf("%s has been running for %s", op, d)
 	}
 	if _, d := w.checkCalls(resumed.Add(11 * time.Second)); d <= w.stall {
-		t.Errorf("a disk that hangs after a pause is seen after %s only", d)
+		t.Errorf("a call that hangs after a pause has an elapsed time of only %s", d)
 	}
 	w.end(id)
 }
@@ -167,7 +167,7 @@ func TestStorage_doesNotCacheFailedWrite(t *testing.T) {
 	defer closeStorage(t, s)
 	assertErrorContains(t, s.Logs.StoreLog(newLogEntries(1, 1, 1)[0]), "input/output error")
 	if err := s.Logs.GetLog(1, new(raft.Log)); !errors.Is(err, raft.ErrLogNotFound) {
-		t.Errorf("answered %v", err)
+		t.Errorf("got error %v, want ErrLogNotFound", err)
 	}
 }
 
@@ -206,7 +206,7 @@ func TestHealthy_reportsLowSpace(t *testing.T) {
 	for _, step := range steps {
 		total.Store(step.total)
 		free.Store(step.free)
-		pollUntil(t, "a survey that finds what is free", func() bool {
+		pollUntil(t, "the new free space to be measured", func() bool {
 			return errors.Is(s.Healthy(), ErrLowSpace) == step.low
 		})
 	}
@@ -214,9 +214,9 @@ func TestHealthy_reportsLowSpace(t *testing.T) {
 	pollUntil(t, "low storage", func() bool { return s.Healthy() != nil })
 	assertErrorContains(t, s.Healthy(), "storage_low", bench.dir, "make room")
 	broken.Store(true)
-	pollUntil(t, "a failing survey", func() bool { return strings.Contains(bench.log.String(), "cannot measure the disk") })
+	pollUntil(t, "a failed measurement", func() bool { return strings.Contains(bench.log.String(), "cannot measure the disk") })
 	if !errors.Is(s.Healthy(), ErrLowSpace) {
-		t.Error("a survey that fails made the storage healthy")
+		t.Error("a failed measurement cleared the low space error")
 	}
 }
 
@@ -229,7 +229,7 @@ func TestHealthy_measuresRealDisk(t *testing.T) {
 	s := bench.open(t)
 	defer closeStorage(t, s)
 	if err := s.Healthy(); !errors.Is(err, ErrLowSpace) {
-		t.Errorf("answered %v", err)
+		t.Errorf("got error %v, want ErrLowSpace", err)
 	}
 	bench = newFixture(t)
 	bench.settings.DiskSpace = diskSpace

@@ -73,7 +73,7 @@ func TestChart_schemaMatchesConfigKeys(t *testing.T) {
 		}
 		slices.Sort(keys)
 		if got := slices.Sorted(maps.Keys(schema.Properties)); !slices.Equal(got, keys) || schema.AdditionalProperties != false {
-			t.Errorf("%s: the schema has %v, and must allow only %v", path, got, keys)
+			t.Errorf("%s: schema has keys %v, want exactly %v and no additional properties", path, got, keys)
 		}
 	}
 	compare("config", values.Properties["config"], reflect.TypeFor[config.Config]())

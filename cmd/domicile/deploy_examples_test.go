@@ -29,7 +29,7 @@ func TestDeployExamples_nginx(t *testing.T) {
 	}
 	for line := range strings.Lines(text) {
 		if line = strings.TrimSpace(line); line != "" && !strings.ContainsAny(line[len(line)-1:], ";{}") {
-			t.Errorf("%q is no directive", line)
+			t.Errorf("%q is not a directive", line)
 		}
 	}
 	variables := make(map[string]string) // nginx variable by header name
@@ -39,7 +39,7 @@ func TestDeployExamples_nginx(t *testing.T) {
 	for _, name := range apps.Headers() {
 		variable := variables[strings.ToLower(name)]
 		if set := regexp.MustCompile(`proxy_set_header ` + name + `\s+\` + variable + `;`); variable == "" || !set.MatchString(text) {
-			t.Errorf("%s is the client's own", name)
+			t.Errorf("header %s from the client is not overwritten", name)
 		}
 	}
 	for _, want := range []string{
@@ -47,7 +47,7 @@ func TestDeployExamples_nginx(t *testing.T) {
 		"return 303 " + apps.PathStart + "?rd=$request_uri;", "error_page 401 = @signin;", "return 503;",
 	} {
 		if !strings.Contains(text, want) {
-			t.Errorf("there is no %q", want)
+			t.Errorf("missing %q", want)
 		}
 	}
 }
@@ -99,16 +99,16 @@ func TestDeployExamples_traefik(t *testing.T) {
 	for _, name := range apps.Headers() {
 		for _, spelling := range []string{name, strings.ReplaceAll(name, "-", "_")} {
 			if value, ok := removed[spelling]; !ok || value != "" {
-				t.Errorf("%s of a client passes", spelling)
+				t.Errorf("header %s from the client is not removed", spelling)
 			}
 		}
 	}
 	verify := file.HTTP.Middlewares["verify"].ForwardAuth
 	if !slices.Equal(verify.Response, apps.Headers()) || !strings.HasSuffix(verify.Address, apps.PathVerify) || verify.Trust {
-		t.Errorf("the question is %+v", verify)
+		t.Errorf("unexpected forwardAuth settings: %+v", verify)
 	}
 	if signIn := file.HTTP.Middlewares["sign-in"].Errors; signIn.Query != apps.PathStart+"?rd={url}" || signIn.Rewrites["401"] != 303 {
-		t.Errorf("the way to sign in is %+v", signIn)
+		t.Errorf("unexpected sign-in middleware: %+v", signIn)
 	}
 }
 
@@ -154,11 +154,11 @@ func TestDeployExamples_envoy(t *testing.T) {
 	}
 	manager := file.Resources.Listeners[0].Chains[0].Filters[0].Config
 	if manager.Protocol["headers_with_underscores_action"] != "REJECT_REQUEST" {
-		t.Error("headers with underscores pass")
+		t.Error("headers with underscores are not rejected")
 	}
 	filters := manager.Filters
 	if len(filters) != 3 || !strings.HasSuffix(filters[0].Name, ".header_mutation") || !strings.HasSuffix(filters[1].Name, ".ext_authz") {
-		t.Fatalf("the filters run in another order: %+v", filters)
+		t.Fatalf("unexpected filter order: %+v", filters)
 	}
 	var removed, copied []string
 	for _, mutation := range filters[0].Config.Mutations.Request {
@@ -172,7 +172,7 @@ func TestDeployExamples_envoy(t *testing.T) {
 		t.Errorf("removed %v, copied %v", removed, copied)
 	}
 	if authorize.Allow || authorize.Status["code"] != "ServiceUnavailable" || authorize.Service.Prefix != apps.PathVerify {
-		t.Errorf("the question is %+v", authorize)
+		t.Errorf("unexpected ext_authz settings: %+v", authorize)
 	}
 }
 

@@ -29,7 +29,7 @@ func checkCommandLine(t *testing.T, line string) {
 	}
 	cmd, rest, err := newRootCommand().Find(args[1:])
 	if err != nil || cmd.Name() != args[1] {
-		t.Errorf("%q: there is no such command (%v)", line, err)
+		t.Errorf("%q: unknown command (%v)", line, err)
 		return
 	}
 	if err := cmd.ParseFlags(rest); err != nil {
@@ -51,7 +51,7 @@ func TestDeploy_systemdUnit(t *testing.T) {
 		default:
 			key, value, ok := strings.Cut(line, "=")
 			if !ok || section == "" {
-				t.Errorf("line %q is no setting of a section", line)
+				t.Errorf("line %q is not a setting inside a section", line)
 			}
 			settings[section+"."+key] = value
 		}
@@ -104,7 +104,7 @@ func TestDeploy_compose(t *testing.T) {
 			hasVolume = hasVolume || declared && source == name && target == "/var/lib/domicile"
 		}
 		if !hasVolume {
-			t.Errorf("%s has no volume of its own for its data: %v", name, service.Volumes)
+			t.Errorf("%s has no dedicated data volume: %v", name, service.Volumes)
 		}
 	}
 }
@@ -132,7 +132,7 @@ func TestDeploy_keysAreIgnored(t *testing.T) {
 		lines := strings.Split(readDeployFile(t, file), "\n")
 		for _, line := range wanted {
 			if !slices.Contains(lines, line) {
-				t.Errorf("%s does not have %s", file, line)
+				t.Errorf("%s does not list %s", file, line)
 			}
 		}
 	}

@@ -17,19 +17,16 @@ func newDevCommand() *cobra.Command {
 	var out cli.Output
 	cmd := &cobra.Command{
 		Use:   "dev",
-		Short: "Run two regions of three nodes, a demo identity provider, a mail sink and a DNS on this machine",
-		Long: "Runs region us (three nodes) and region eu (three nodes), each node a process of its own with its own data\n" +
-			"directory, a balancer before each region, a demo OpenID provider, a mail sink and a DNS server, all on loopback.\n" +
-			"Prints how to reach them, writes the same to DIR/dev.json, and stays until Ctrl-C. A node that dies stays dead until\n" +
-			"`domicile dev restart NODE`.",
-		Args: cli.ValidateArgs(cobra.NoArgs),
+		Short: "Run two local three-node regions with a demo identity provider, mail server and DNS server",
+		Long:  "Runs the regions us and eu with three nodes each. Every node is a separate process with its own data directory.\nAlso runs a load balancer for each region, a demo OpenID provider, a mail server that captures email, and a DNS\nserver, all on loopback. Prints their addresses, writes them to DIR/dev.json, and runs until you press Ctrl-C.\nA node that exits stays down until you run `domicile dev restart NODE`.",
+		Args:  cli.ValidateArgs(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := o.Validate(); err != nil {
 				return cli.Usagef("%w", err)
 			}
 			executable, err := os.Executable()
 			if err != nil {
-				return fmt.Errorf("find this binary: %w", err)
+				return fmt.Errorf("locate the domicile executable: %w", err)
 			}
 			o.Executable, o.Out = executable, cmd.OutOrStdout()
 			if out.IsJSON() {
@@ -40,15 +37,15 @@ func newDevCommand() *cobra.Command {
 		},
 	}
 	out.AddFlag(cmd)
-	cmd.PersistentFlags().StringVar(&o.Dir, "data", ".dev", "directory of the installation")
-	cmd.Flags().BoolVar(&o.Fresh, "fresh", false, "wipe the directory first")
-	cmd.Flags().IntVar(&o.BasePort, "base-port", 7100, "first of the 300 ports used")
+	cmd.PersistentFlags().StringVar(&o.Dir, "data", ".dev", "data directory of the development environment")
+	cmd.Flags().BoolVar(&o.Fresh, "fresh", false, "delete the contents of the data directory before starting")
+	cmd.Flags().IntVar(&o.BasePort, "base-port", 7100, "first of the 300 consecutive ports to use")
 	for _, action := range []struct{ name, short, result string }{
-		{"restart", "Start a dead node, or stop and start a running one", "has started"},
-		{"stop", "Stop a node in order", "has stopped"},
-		{"kill", "Kill a node at once (SIGKILL)", "is killed"},
-		{"pause", "Freeze a node (SIGSTOP)", "is frozen"},
-		{"resume", "Go on with a frozen node (SIGCONT)", "goes on"},
+		{"restart", "Start a stopped node, or restart a running one", "has started"},
+		{"stop", "Stop a node gracefully", "has stopped"},
+		{"kill", "Kill a node immediately (SIGKILL)", "was killed"},
+		{"pause", "Pause a node (SIGSTOP)", "is paused"},
+		{"resume", "Resume a paused node (SIGCONT)", "has resumed"},
 	} {
 		cmd.AddCommand(&cobra.Command{
 			Use: action.name + " NODE", Short: action.short, Args: cli.ValidateArgs(cobra.ExactArgs(1)),
@@ -61,13 +58,13 @@ func newDevCommand() *cobra.Command {
 		})
 	}
 	cmd.AddCommand(&cobra.Command{
-		Use: "dns NAME TEXT", Short: "Give a name one TXT record in the demo's DNS; an empty text takes it away", Args: cli.ValidateArgs(cobra.ExactArgs(2)),
+		Use: "dns NAME TEXT", Short: "Set a TXT record in the demo DNS server, or remove it if TEXT is empty", Args: cli.ValidateArgs(cobra.ExactArgs(2)),
 		Example: "domicile dev dns _domicile-challenge.hopper.example domicile-verification=…",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := dev.Publish(cmd.Context(), o.Dir, args[0], args[1]); err != nil {
 				return err
 			}
-			return out.PrintResult(cmd.OutOrStdout(), "%s has the TXT record %q.", args[0], args[1])
+			return out.PrintResult(cmd.OutOrStdout(), "Set the TXT record of %s to %q.", args[0], args[1])
 		},
 	})
 	return cmd

@@ -49,7 +49,7 @@ func TestDocs_links(t *testing.T) {
 			}
 			linked, err := os.ReadFile(target)
 			if err != nil {
-				t.Errorf("%s names a page that is not there: %v", path, err)
+				t.Errorf("%s links to a missing page: %v", path, err)
 			} else if anchor != "" && !slices.Contains(headingAnchors(string(linked)), anchor) {
 				t.Errorf("%s: %s has no heading #%s", path, target, anchor)
 			}
@@ -60,7 +60,7 @@ func TestDocs_links(t *testing.T) {
 	}
 	for path := range pages {
 		if filepath.Base(filepath.Dir(path)) == "idp" && filepath.Base(path) != "README.md" && !slices.Contains(listed, path) {
-			t.Errorf("docs/idp/README.md does not name %s", path)
+			t.Errorf("docs/idp/README.md does not link to %s", path)
 		}
 	}
 }
@@ -89,7 +89,7 @@ func TestDocs_commands(t *testing.T) {
 			args := strings.Fields(line)[1:]
 			cmd, rest, err := newRootCommand().Find(args)
 			if err != nil || !cmd.Runnable() {
-				t.Errorf("%s: there is no command for %q (%v)", path, line, err)
+				t.Errorf("%s: unknown command in %q (%v)", path, line, err)
 			} else if err := cmd.ParseFlags(rest); err != nil {
 				t.Errorf("%s: %q: %v", path, line, err)
 			}
@@ -110,13 +110,13 @@ func TestDocs_dialects(t *testing.T) {
 			cells := strings.Split(strings.Trim(strings.TrimSpace(line), "|"), "|")
 			dialects := inIndex.FindAllStringSubmatch(cells[len(cells)-1], -1)
 			if len(dialects) == 0 {
-				t.Errorf("%s names no dialect for %s", path, cells[0])
+				t.Errorf("%s lists no dialect for %s", path, cells[0])
 			}
 			named = append(named, dialects...)
 		}
 		for _, match := range named {
 			if _, ok := simulate.FindDialect(match[1]); !ok {
-				t.Errorf("%s names the dialect %q, which the simulator does not speak", path, match[1])
+				t.Errorf("%s mentions the dialect %q, which the simulator does not support", path, match[1])
 			}
 		}
 	}
@@ -138,7 +138,7 @@ func TestDocs_quirks(t *testing.T) {
 			case inTable:
 				for _, match := range name.FindAllStringSubmatch(last, -1) {
 					if _, ok := schema.ParseQuirk(match[1]); !ok {
-						t.Errorf("%s names the quirk %q, which there is not", path, match[1])
+						t.Errorf("%s mentions the unknown quirk %q", path, match[1])
 					}
 				}
 			}

@@ -17,14 +17,14 @@ func TestUsage_reportsInvalidCommandLines(t *testing.T) {
 		code int
 		part string
 	}{
-		"extra argument": {[]string{"dev", "stop"}, 2, "accepts 1 arg"},
-		"unknown PKI":    {[]string{"pki", "frobnicate"}, 2, "no command"},
-		"required flag":  {[]string{"pki", "init"}, 2, `required flag(s) "region" not set; usage: domicile pki init`},
-		"two of them":    {[]string{"pki", "node", "--dir", dir}, 2, `"host", "node" not set`},
-		"flag's value":   {[]string{"dev", "--base-port", "many"}, 2, "invalid argument"},
-		"no such port":   {[]string{"dev", "--base-port", "70000", "--data", dir}, 2, "must be 1 to"},
-		"long path":      {[]string{"dev", "--data", strings.Repeat("x", 200)}, 2, "choose a shorter directory"},
-		"no file":        {[]string{"serve", "--config", "/nonexistent"}, 1, "no such file"},
+		"extra argument":     {[]string{"dev", "stop"}, 2, "accepts 1 arg"},
+		"unknown PKI":        {[]string{"pki", "frobnicate"}, 2, "no command"},
+		"required flag":      {[]string{"pki", "init"}, 2, `required flag(s) "region" not set; usage: domicile pki init`},
+		"two required flags": {[]string{"pki", "node", "--dir", dir}, 2, `"host", "node" not set`},
+		"invalid flag value": {[]string{"dev", "--base-port", "many"}, 2, "invalid argument"},
+		"port out of range":  {[]string{"dev", "--base-port", "70000", "--data", dir}, 2, "must be 1 to"},
+		"long path":          {[]string{"dev", "--data", strings.Repeat("x", 200)}, 2, "choose a shorter directory"},
+		"missing file":       {[]string{"serve", "--config", "/nonexistent"}, 1, "no such file"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			root := newRootCommand()

@@ -18,7 +18,7 @@ const nodeValidity = 2 * 365 * 24 * time.Hour
 
 func newPKICommand() *cobra.Command {
 	out := new(cli.Output)
-	cmd := cli.NewParentCommand("pki", "Make a region's CA, node certificates and keyring",
+	cmd := cli.NewParentCommand("pki", "Manage a region's CA, node certificates and keyring",
 		newPKIInitCommand(out), newPKINodeCommand(out), newPKIAuthorityCommand(), newPKIRevokeCommand(out), cli.NewKeyringCommand())
 	out.AddFlag(cmd)
 	return cmd
@@ -28,10 +28,9 @@ func newPKIInitCommand(out *cli.Output) *cobra.Command {
 	var dir, region string
 	cmd := &cobra.Command{
 		Use:   "init",
-		Short: "Found a region: its CA (ca.pem, ca.key) and its keyring (keyring.json)",
-		Long: "Founds a region. The CA carries the region and a new cluster id, which every certificate, log entry,\n" +
-			"snapshot and backup of the region repeats. Keep ca.key off the nodes; every node needs ca.pem and keyring.json.",
-		Args: cli.ValidateArgs(cobra.NoArgs),
+		Short: "Create the CA (ca.pem, ca.key) and keyring (keyring.json) for a new region",
+		Long:  "Creates the CA and keyring for a new region. The CA contains the region ID and a new cluster ID. Both IDs are\nrecorded in every certificate, log entry, snapshot and backup of the region. Every node needs ca.pem and\nkeyring.json. Do not copy ca.key to the nodes.",
+		Args:  cli.ValidateArgs(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := initRegion(dir, region); err != nil {
 				return err
@@ -39,8 +38,8 @@ func newPKIInitCommand(out *cli.Output) *cobra.Command {
 			return out.PrintResult(cmd.OutOrStdout(), "region %s: wrote ca.pem, ca.key and keyring.json to %s", region, dir)
 		},
 	}
-	cmd.Flags().StringVar(&dir, "dir", ".", "directory to write to")
-	cmd.Flags().StringVar(&region, "region", "", "region id, for example us")
+	cmd.Flags().StringVar(&dir, "dir", ".", "output directory")
+	cmd.Flags().StringVar(&region, "region", "", "region ID, for example us")
 	must(cmd.MarkFlagRequired("region"))
 	return cmd
 }
@@ -51,7 +50,7 @@ func newPKINodeCommand(out *cli.Output) *cobra.Command {
 	var replace bool
 	cmd := &cobra.Command{
 		Use:   "node",
-		Short: "Make a node's certificate (NODE.pem, NODE.key), signed by the CA in --dir",
+		Short: "Issue a node certificate (NODE.pem, NODE.key) signed by the CA in --dir",
 		Args:  cli.ValidateArgs(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			write := writeNewFile
@@ -64,10 +63,10 @@ func newPKINodeCommand(out *cli.Output) *cobra.Command {
 			return out.PrintResult(cmd.OutOrStdout(), "node %s: wrote %s.pem and %s.key to %s", node, node, node, dir)
 		},
 	}
-	cmd.Flags().StringVar(&dir, "dir", ".", "directory with ca.pem and ca.key, and to write to")
+	cmd.Flags().StringVar(&dir, "dir", ".", "directory that contains ca.pem and ca.key; the new files are written to it")
 	cmd.Flags().StringVar(&node, "node", "", "node name, unique in the region, for example us-1")
-	cli.StringsVar(cmd.Flags(), &hosts, "host", "word", "host name or IP address that the other nodes dial (repeatable)")
-	cmd.Flags().BoolVar(&replace, "replace", false, "replace the node's files; revoke its old certificate first if somebody else may have it")
+	cli.StringsVar(cmd.Flags(), &hosts, "host", "word", "host name or IP address that other nodes use to reach this node (repeatable)")
+	cmd.Flags().BoolVar(&replace, "replace", false, "overwrite the node's existing files; revoke the old certificate first if it may be compromised")
 	must(cmd.MarkFlagRequired("node"))
 	must(cmd.MarkFlagRequired("host"))
 	return cmd
@@ -77,10 +76,10 @@ func newPKINodeCommand(out *cli.Output) *cobra.Command {
 func initRegion(dir, region string) error {
 	cert, key, err := seal.NewAuthority(region, time.Now())
 	if err != nil {
-		return fmt.Errorf("make the CA of region %s: %w", region, err)
+		return fmt.Errorf("create the CA for region %s: %w", region, err)
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return fmt.Errorf("make %s: %w", dir, err)
+		return fmt.Errorf("create directory %s: %w", dir, err)
 	}
 	for _, file := range []struct {
 		name    string
@@ -96,15 +95,15 @@ func initRegion(dir, region string) error {
 // issueNode issues a node certificate signed by the CA in dir, and writes NODE.pem and NODE.key to dir.
 func issueNode(dir, node string, hosts []string, write func(string, []byte) error) error {
 	if node == "ca" {
-		return cli.Usagef("a node cannot be called ca: those are the files of the CA")
+		return cli.Usagef("a node cannot be named ca, because ca.pem and ca.key are the CA's files; choose another name")
 	}
 	caCert, err := textfile.Read(filepath.Join(dir, "ca.pem"))
 	if err != nil {
-		return fmt.Errorf("read the CA: %w", err)
+		return fmt.Errorf("read the CA certificate: %w", err)
 	}
 	caKey, err := seal.ReadKeyFile(filepath.Join(dir, "ca.key"))
 	if err != nil {
-		return fmt.Errorf("read the CA's key: %w", err)
+		return fmt.Errorf("read the CA key: %w", err)
 	}
 	cert, key, err := seal.IssueNode(caCert, caKey, node, hosts, time.Now(), nodeValidity)
 	if err != nil {

@@ -21,16 +21,15 @@ import (
 
 func newPKIAuthorityCommand() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "rotate-ca", Short: "Replace a region's CA while it runs", Args: cli.ValidateArgs(cobra.NoArgs),
-		Long: "Adds a new CA of the same cluster to ca.pem, and replaces ca.key. Give ca.pem to every node, and then new certificates\n" +
-			"(pki node --replace). Run it again with --finish --check-nodes to drop the old CA, and distribute ca.pem again.",
+		Use: "rotate-ca", Short: "Rotate a region's CA without downtime", Args: cli.ValidateArgs(cobra.NoArgs),
+		Long: "Adds a new CA for the same cluster to ca.pem and replaces ca.key. Copy ca.pem to every node, then give each node a\nnew certificate (pki node --replace). Finally, run this command with --finish --check-nodes to remove the old CA,\nand distribute ca.pem again.",
 	}
-	dir := cmd.Flags().String("dir", ".", "directory with ca.pem")
-	finish := cmd.Flags().Bool("finish", false, "drop all CAs but the newest")
+	dir := cmd.Flags().String("dir", ".", "directory that contains ca.pem")
+	finish := cmd.Flags().Bool("finish", false, "remove all CAs except the newest")
 	nodes := cli.NewIssuerCheck(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if nodes.Requested() && !*finish {
-			return cli.Usagef("only --finish checks the running nodes")
+			return cli.Usagef("running nodes can only be checked with --finish")
 		}
 		file := filepath.Join(*dir, "ca.pem")
 		authorities, err := seal.LoadAuthorities(file)
@@ -46,7 +45,7 @@ func newPKIAuthorityCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return nodes.PrintResult(cmd.OutOrStdout(), "%s; give %s to every node", result, file)
+		return nodes.PrintResult(cmd.OutOrStdout(), "%s; copy %s to every node", result, file)
 	}
 	return cmd
 }
@@ -58,12 +57,12 @@ func dropAuthorities(cmd *cobra.Command, dir string, authorities *seal.Authoriti
 	dropped := authorities.DropOlder()
 	after := listValidCertificates(dir, authorities)
 	if old := slices.DeleteFunc(before, func(name string) bool { return slices.Contains(after, name) }); len(old) > 0 {
-		return "", fmt.Errorf("these certificates need the old CA: %s; renew them, or delete those that no node uses", strings.Join(old, ", "))
+		return "", fmt.Errorf("these certificates depend on the old CA: %s; renew them, or delete them if no node uses them", strings.Join(old, ", "))
 	}
 	if err := nodes.Run(cmd, authorities.NewestID()); err != nil {
 		return "", err
 	}
-	return fmt.Sprint("older CAs dropped: ", dropped), cli.WriteBytes(cmd.Context(), filepath.Join(dir, "ca.pem"), authorities.Encode())
+	return fmt.Sprint("older CAs removed: ", dropped), cli.WriteBytes(cmd.Context(), filepath.Join(dir, "ca.pem"), authorities.Encode())
 }
 
 // listValidCertificates returns the names of the files in dir that contain a valid node certificate.
@@ -94,7 +93,7 @@ func addAuthority(ctx context.Context, dir string, current []byte) (string, erro
 	if err != nil {
 		return "", err
 	}
-	return "added a CA with id " + added.NewestID(), cli.WriteBytes(ctx, filepath.Join(dir, "ca.pem"), append(certificate, current...))
+	return "added a CA with ID " + added.NewestID(), cli.WriteBytes(ctx, filepath.Join(dir, "ca.pem"), append(certificate, current...))
 }
 
 func newPKIRevokeCommand(out *cli.Output) *cobra.Command {
@@ -102,7 +101,7 @@ func newPKIRevokeCommand(out *cli.Output) *cobra.Command {
 		Use: "revoke CERTIFICATE-FILE", Short: "Revoke a node's certificate in ca.pem", Args: cli.ValidateArgs(cobra.ExactArgs(1)),
 		Example: "domicile pki revoke pki/us-3.pem --dir pki",
 	}
-	dir := cmd.Flags().String("dir", ".", "directory with ca.pem and ca.key")
+	dir := cmd.Flags().String("dir", ".", "directory that contains ca.pem and ca.key")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		file := filepath.Join(*dir, "ca.pem")
 		authorities, err := seal.LoadAuthorities(file)
@@ -111,7 +110,7 @@ func newPKIRevokeCommand(out *cli.Output) *cobra.Command {
 		}
 		key, err := seal.ReadKeyFile(filepath.Join(*dir, "ca.key"))
 		if err != nil {
-			return fmt.Errorf("read the CA's key: %w", err)
+			return fmt.Errorf("read the CA key: %w", err)
 		}
 		certificate, err := textfile.Read(args[0])
 		if err != nil {
@@ -124,7 +123,7 @@ func newPKIRevokeCommand(out *cli.Output) *cobra.Command {
 		if err := cli.WriteBytes(cmd.Context(), file, authorities.Encode()); err != nil {
 			return err
 		}
-		return out.PrintResult(cmd.OutOrStdout(), "revoked this certificate of %s; give %s to every node", node.Node, file)
+		return out.PrintResult(cmd.OutOrStdout(), "revoked the certificate of node %s; copy %s to every node", node.Node, file)
 	}
 	return cmd
 }

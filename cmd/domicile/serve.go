@@ -18,10 +18,8 @@ func newServeCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "serve",
 		Short: "Run one node of a region",
-		Long: "Runs one node of a region from a configuration file (deploy/domicile.yaml is a commented example). SIGTERM\n" +
-			"stops it in order: unready, drain, hand over leadership, exit. SIGHUP has it read certificates, the operator's token and\n" +
-			"the log level again.",
-		Args: cli.ValidateArgs(cobra.NoArgs),
+		Long:  "Runs one node of a region from a configuration file. See deploy/domicile.yaml for a commented example.\nOn SIGTERM, the node reports that it is not ready, drains requests, transfers leadership and exits.\nOn SIGHUP, it reloads its certificates, the operator token and the log level.",
+		Args:  cli.ValidateArgs(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if check {
 				return checkConfig(cmd, file, &out)
@@ -31,7 +29,7 @@ func newServeCommand() *cobra.Command {
 				if err := node.CheckConfig(ctx, file); err != nil {
 					return err
 				}
-				return out.PrintResult(cmd.OutOrStdout(), "the configuration is good; the files that it names were not checked")
+				return out.PrintResult(cmd.OutOrStdout(), "the configuration is valid; the files it refers to were not checked")
 			}
 			if withParent {
 				var stop context.CancelFunc
@@ -43,9 +41,9 @@ func newServeCommand() *cobra.Command {
 	}
 	cmd.Flags().StringVar(&file, "config", "/etc/domicile/domicile.yaml", "configuration file")
 	out.AddFlag(cmd)
-	cmd.Flags().BoolVar(&check, "check", false, "check the configuration and the files it names, and exit")
-	cmd.Flags().BoolVar(&configOnly, "check-config", false, "check the configuration without the files it names, and exit")
-	cmd.Flags().BoolVar(&withParent, "with-parent", false, "stop when standard input ends")
+	cmd.Flags().BoolVar(&check, "check", false, "validate the configuration and the files it refers to, then exit")
+	cmd.Flags().BoolVar(&configOnly, "check-config", false, "validate the configuration but not the files it refers to, then exit")
+	cmd.Flags().BoolVar(&withParent, "with-parent", false, "stop when standard input is closed")
 	must(cmd.Flags().MarkHidden("with-parent"))
 	return cmd
 }
@@ -60,7 +58,7 @@ func checkConfig(cmd *cobra.Command, file string, out *cli.Output) error {
 	for _, warning := range result.Warnings {
 		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", warning)
 	}
-	return out.PrintResult(cmd.OutOrStdout(), "configuration of node %s is good", result.Identity)
+	return out.PrintResult(cmd.OutOrStdout(), "the configuration of node %s is valid", result.Identity)
 }
 
 // cancelOnEOF returns a context that is canceled when in reaches EOF. The dev command holds the other end of the pipe,

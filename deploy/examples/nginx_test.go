@@ -36,7 +36,7 @@ func readNginxConfig(t *testing.T) string {
 func TestNginx_configEnablesKeepAlive(t *testing.T) {
 	text := readNginxConfig(t)
 	if !strings.Contains(text, "proxy_http_version 1.1;") {
-		t.Error("nginx speaks HTTP/1.0")
+		t.Error("the configuration does not enable HTTP/1.1")
 	}
 	locations := regexp.MustCompile(`(?s)location [^{]*\{(.*?)\n    \}`).FindAllStringSubmatch(text, -1)
 	proxied := 0
@@ -44,12 +44,12 @@ func TestNginx_configEnablesKeepAlive(t *testing.T) {
 		if strings.Contains(location[1], "proxy_pass") {
 			proxied++
 			if !strings.Contains(location[1], `proxy_set_header Connection "";`) {
-				t.Errorf("connections are closed by\n%s", location[0])
+				t.Errorf("this location disables keep-alive:\n%s", location[0])
 			}
 		}
 	}
 	if proxied != 3 {
-		t.Errorf("%d locations lead on", proxied)
+		t.Errorf("%d locations use proxy_pass, want 3", proxied)
 	}
 }
 
@@ -64,7 +64,7 @@ func newBackend(t *testing.T, handle func(b *backend, w http.ResponseWriter, r *
 	b := new(backend)
 	b.Server = httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Proto != "HTTP/1.1" {
-			t.Errorf("%s came by %s", r.URL.Path, r.Proto)
+			t.Errorf("%s was requested with %s", r.URL.Path, r.Proto)
 		}
 		handle(b, w, r)
 	}))
@@ -130,7 +130,7 @@ func startNginx(t *testing.T, binary string, region, app *backend) (string, *htt
 	t.Cleanup(func() {
 		_, _ = nginx.Process.Kill(), nginx.Wait()
 		if t.Failed() {
-			t.Logf("nginx says\n%s", stderr.String())
+			t.Logf("nginx output:\n%s", stderr.String())
 		}
 	})
 	for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(10 * time.Millisecond) {
@@ -139,7 +139,7 @@ func startNginx(t *testing.T, binary string, region, app *backend) (string, *htt
 			break
 		}
 		if time.Now().After(deadline) {
-			t.Fatalf("nginx does not listen\n%s", stderr.String())
+			t.Fatalf("nginx is not listening:\n%s", stderr.String())
 		}
 	}
 	pool := x509.NewCertPool()
@@ -176,7 +176,7 @@ func checkEventStream(t *testing.T, client *http.Client, url string) {
 	defer resp.Body.Close()
 	event := make([]byte, 7)
 	if _, err := io.ReadFull(resp.Body, event); err != nil || string(event) != "id: 1\n\n" || resp.Header.Get("X-Accel-Buffering") != "no" {
-		t.Errorf("an event stream has %q, %v, with %v", event, err, resp.Header)
+		t.Errorf("read %q from the event stream, %v, with headers %v", event, err, resp.Header)
 	}
 }
 
@@ -227,10 +227,10 @@ func TestNginx_proxiesRequests(t *testing.T) {
 	checkEventStream(t, client, url+"/api/v1/events")
 	for range 20 {
 		if status := send(http.MethodGet, "/login", "", ""); status != http.StatusOK {
-			t.Fatalf("a page is answered %d", status)
+			t.Fatalf("the sign-in page returned %d", status)
 		}
 		if status := send(http.MethodGet, "/app/", "session=1", ""); status != http.StatusOK || app.lastIdentity.Load() != "rosa" {
-			t.Fatalf("the application is answered %d, and sees %v", status, app.lastIdentity.Load())
+			t.Fatalf("the application returned %d and saw the user %v", status, app.lastIdentity.Load())
 		}
 	}
 	if a, b := region.connections.Load(), app.connections.Load(); a > 2 || b > 2 {

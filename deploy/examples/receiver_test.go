@@ -72,7 +72,7 @@ func TestWebhookReceiver_handlesDuplicateAndReorderedEvents(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _ = resp.Body.Close(); resp.StatusCode != http.StatusNoContent {
-			t.Errorf("%s is answered %d", event.id, resp.StatusCode)
+			t.Errorf("event %s: status %d", event.id, resp.StatusCode)
 		}
 	}
 	_ = process.Process.Kill()
@@ -82,7 +82,7 @@ func TestWebhookReceiver_handlesDuplicateAndReorderedEvents(t *testing.T) {
 	}
 	_ = process.Wait()
 	if got := strings.Join(printed, " "); got != "1.0.0~9.0.0 9.0.0 10.0.0" {
-		t.Errorf("it tells of %s", got)
+		t.Errorf("the receiver printed the events %s", got)
 	}
 }
 
@@ -94,7 +94,7 @@ func TestEnvoy_usesRemoteAddressAndDisablesTimeout(t *testing.T) {
 	}
 	for _, want := range []string{"\n                use_remote_address: true\n", "route: {cluster: domicile, timeout: 0s}"} {
 		if !strings.Contains(string(text), want) {
-			t.Errorf("it lacks %q", want)
+			t.Errorf("envoy.yaml does not contain %q", want)
 		}
 	}
 }

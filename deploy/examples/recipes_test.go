@@ -25,10 +25,10 @@ func TestRecipes_matchExamples(t *testing.T) {
 	} {
 		text, code := readFile(t, "../../docs/recipes/"+page), preamble.ReplaceAllString(readFile(t, file), "")
 		if !regexp.MustCompile("(?m)^```\\w+\n" + regexp.QuoteMeta(code) + "```$").MatchString(text) {
-			t.Errorf("%s does not show %s as it is", page, file)
+			t.Errorf("%s does not contain the exact code of %s", page, file)
 		}
 		if lines := strings.Count(text, "\n"); lines > maxPageLines {
-			t.Errorf("%s has %d lines, and a screen %d", page, lines, maxPageLines)
+			t.Errorf("%s has %d lines, want at most %d", page, lines, maxPageLines)
 		}
 		codeLines := 0
 		for line := range strings.Lines(code) {
@@ -41,7 +41,7 @@ func TestRecipes_matchExamples(t *testing.T) {
 		}
 		t.Logf("%s: %d lines", file, codeLines)
 		if codeLines > maxCodeLines {
-			t.Errorf("%s has %d lines of code, not at most %d", file, codeLines, maxCodeLines)
+			t.Errorf("%s has %d lines of code, want at most %d", file, codeLines, maxCodeLines)
 		}
 	}
 }

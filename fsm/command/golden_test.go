@@ -20,7 +20,7 @@ import (
 	"domicile/fsm/wire"
 )
 
-var update = flag.Bool("update", false, "write the golden files of kinds that were not released yet")
+var update = flag.Bool("update", false, "write the golden files of unreleased kinds")
 
 // checkGolden compares got with a hex-encoded golden file. With -update, it writes the file first.
 func checkGolden(t *testing.T, name string, got []byte) {
@@ -39,14 +39,14 @@ func checkGolden(t *testing.T, name string, got []byte) {
 	}
 	text, err := os.ReadFile(path)
 	if err != nil {
-		t.Fatalf("no golden bytes: %v; run with -update and review them", err)
+		t.Fatalf("cannot read golden file: %v; run with -update and review the result", err)
 	}
 	want, err := hex.DecodeString(strings.ReplaceAll(string(text), "\n", ""))
 	if err != nil {
 		t.Fatal(err)
 	}
 	if !bytes.Equal(got, want) {
-		t.Errorf("bytes of %s changed: a released command never changes\n got %x\nwant %x", name, got, want)
+		t.Errorf("encoding of %s changed; released commands must not change\n got %x\nwant %x", name, got, want)
 	}
 }
 
@@ -66,13 +66,13 @@ func TestCommand_golden(t *testing.T) {
 				t.Errorf("decoded %+v, want %+v", decoded.Payload, c.Payload)
 			}
 			if reencoded := decoded.Encode(); !bytes.Equal(reencoded, encoded) {
-				t.Errorf("encoded again %x, want %x", reencoded, encoded)
+				t.Errorf("re-encoded as %x, want %x", reencoded, encoded)
 			}
 		})
 	}
 	for _, kind := range command.Kinds() {
 		if !seen[kind] {
-			t.Errorf("kind %s has no sample and no golden bytes", kind)
+			t.Errorf("kind %s has no sample and no golden file", kind)
 		}
 	}
 }
@@ -93,10 +93,10 @@ func TestKinds_haveUniqueNamesAndConsecutiveNumbers(t *testing.T) {
 			want++
 		}
 		if int(kind) != want && kind.Level() <= uint64(len(releasedLevels.lastKind)) {
-			t.Errorf("kind %d has the place of %d: released kinds are numbered in order", kind, want)
+			t.Errorf("kind %d should be %d; released kinds are numbered consecutively", kind, want)
 		}
 		if name := kind.String(); names[name] || name == "" || strings.HasPrefix(name, "kind_") {
-			t.Errorf("kind %d has the name %q: taken or none", kind, name)
+			t.Errorf("kind %d has a duplicate or missing name %q", kind, name)
 		}
 		names[kind.String()] = true
 	}
@@ -152,7 +152,7 @@ func TestResult_golden(t *testing.T) {
 			t.Errorf("decoded %+v %v, want %+v", decoded, r.Err(), result)
 		}
 		if (result.Err() == nil) != (result.Error == nil) {
-			t.Error("Err is not nil exactly on success")
+			t.Error("Err must be nil if and only if Error is nil")
 		}
 	}
 }
@@ -169,7 +169,7 @@ func TestDecode_rejectsMalformedInput(t *testing.T) {
 		}
 	}
 	if _, err := command.Decode(string(encoded) + "x"); !errors.Is(err, wire.ErrMalformed) {
-		t.Errorf("a longer command: error is %v, want ErrMalformed", err)
+		t.Errorf("trailing bytes: error is %v, want ErrMalformed", err)
 	}
 	entry := sampleEntry()
 	data := entry.Encode()
@@ -216,7 +216,7 @@ func FuzzDecodeEntry(f *testing.F) {
 			first := decoded.Commands[i].Encode()
 			redecoded, err := command.Decode(string(first))
 			if err != nil {
-				t.Fatalf("its own encoding does not decode: %v", err)
+				t.Fatalf("cannot decode the re-encoded command: %v", err)
 			}
 			if second := redecoded.Encode(); !bytes.Equal(first, second) {
 				t.Errorf("encoding is not stable: %x, then %x", first, second)

@@ -86,11 +86,11 @@ func TestLevels_areClosed(t *testing.T) {
 			}
 		}
 		if open := want > uint64(len(releasedLevels.lastKind)); kind.Level() < want || !open && kind.Level() != want {
-			t.Errorf("kind %s is of level %d, want %d: members of a release stop at a kind that they do not know", kind, kind.Level(), want)
+			t.Errorf("kind %s has level %d, want %d; nodes of an older release halt on unknown kinds", kind, kind.Level(), want)
 		}
 	}
 	if got := findLaterCalls(t); !slices.Equal(got, releasedLevels.appends) {
-		t.Errorf("fields are appended at released levels by %q, want %q: what is new needs a level that is not released yet", got, releasedLevels.appends)
+		t.Errorf("fields are appended at released levels by %q, want %q; new fields need an unreleased level", got, releasedLevels.appends)
 	}
 }
 

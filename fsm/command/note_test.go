@@ -15,10 +15,10 @@ func TestNote_leftOutNeedsLevelThree(t *testing.T) {
 	c.Note = &directory.SyncNote{Method: directory.SyncPost, LeftOut: []string{"shoeSize", `members[value eq "7"]`}}
 	encoded, with := c.EncodeWithLevel()
 	if without >= command.ThirdLevel || with != command.ThirdLevel {
-		t.Errorf("level %d without, %d with", without, with)
+		t.Errorf("level is %d without LeftOut and %d with it", without, with)
 	}
 	decoded, err := command.Decode(string(encoded))
 	if err != nil || !slices.Equal(decoded.Note.LeftOut, c.Note.LeftOut) {
-		t.Errorf("read back as %+v, %v", decoded.Note, err)
+		t.Errorf("decoded as %+v, %v", decoded.Note, err)
 	}
 }

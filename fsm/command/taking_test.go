@@ -36,7 +36,7 @@ func TestCommand_RevokesAccess(t *testing.T) {
 	revokes[command.KindReplaceUser] = true // deactivation is tested below
 	for _, kind := range command.Kinds() {
 		if revokes[kind] == slices.Contains(nonRevokingKinds, kind) {
-			t.Errorf("%s: takes away is %t; say in table.go whether it may end an access", kind, revokes[kind])
+			t.Errorf("%s: RevokesAccess is %t; declare in table.go whether the kind may revoke access", kind, revokes[kind])
 		}
 	}
 	for _, c := range []struct {
@@ -45,14 +45,14 @@ func TestCommand_RevokesAccess(t *testing.T) {
 		want    bool
 	}{
 		{"a deactivated user", &command.ReplaceUser{}, true},
-		{"a user who is taken over", &command.ReplaceUser{UserFields: command.UserFields{Active: true}, Adopt: true}, true},
+		{"an adopted user", &command.ReplaceUser{UserFields: command.UserFields{Active: true}, Adopt: true}, true},
 		{"a renamed user", &command.ReplaceUser{UserFields: command.UserFields{Active: true}}, false},
-		{"a member more", &command.UpdateGroup{Mode: command.MembersDelta, Add: []directory.ResourceID{"a"}}, false},
-		{"a member less", &command.UpdateGroup{Mode: command.MembersDelta, Remove: []directory.ResourceID{"a"}}, true},
-		{"other members", &command.UpdateGroup{Mode: command.MembersReplace}, true},
+		{"an added member", &command.UpdateGroup{Mode: command.MembersDelta, Add: []directory.ResourceID{"a"}}, false},
+		{"a removed member", &command.UpdateGroup{Mode: command.MembersDelta, Remove: []directory.ResourceID{"a"}}, true},
+		{"replaced members", &command.UpdateGroup{Mode: command.MembersReplace}, true},
 	} {
 		if got := (&command.Command{Payload: c.payload}).RevokesAccess(); got != c.want {
-			t.Errorf("%s: takes away is %t", c.name, got)
+			t.Errorf("%s: RevokesAccess is %t", c.name, got)
 		}
 	}
 }

@@ -135,22 +135,22 @@ func (s *AccessSettings) Validate() error {
 func (r *AccessRules) validate(mode string, ownerByGroup bool) error {
 	field := func(name string) string { return mode + "." + name }
 	if r.DefaultRole != "" && r.DefaultRole.Rank() == 0 {
-		return Errorf(KindInvalid, field("default_role"), "the default role is member, administrator or owner")
+		return Errorf(KindInvalid, field("default_role"), "the default role must be member, administrator or owner")
 	}
 	if max(len(r.Roles), len(r.Teams)) > MaxGroupMappings {
-		return Errorf(KindTooLarge, field("roles"), "at most %d groups may lead to roles, and as many to teams", MaxGroupMappings)
+		return Errorf(KindTooLarge, field("roles"), "at most %d role mappings and the same number of team mappings are allowed", MaxGroupMappings)
 	}
 	for _, mapping := range r.Roles {
 		if mapping.Role == RoleOwner && !ownerByGroup {
-			return Errorf(KindForbidden, field("roles"), "to make people owners by group, turn on “Groups can make people owners” (owner_by_group) first")
+			return Errorf(KindForbidden, field("roles"), "to map a group to the owner role, first turn on “Groups can make people owners” (owner_by_group)")
 		}
 	}
 	if r.TeamRole != "" && !r.TeamRole.IsTeamRole() {
-		return Errorf(KindInvalid, field("team_role"), "the role in a team is member or administrator")
+		return Errorf(KindInvalid, field("team_role"), "a team role must be member or administrator")
 	}
 	for _, mapping := range r.Teams {
 		if !mapping.Role.IsTeamRole() {
-			return Errorf(KindInvalid, field("teams"), "the role in a team is member or administrator")
+			return Errorf(KindInvalid, field("teams"), "a team role must be member or administrator")
 		}
 	}
 	return r.validateFilter(field("filter"))
@@ -160,14 +160,14 @@ func (r *AccessRules) validateFilter(field string) error {
 	patterns := 0
 	for _, name := range r.Filter {
 		if name == "" || len(name) > maxNameLength {
-			return Errorf(KindInvalid, field, "a name has 1 to %d characters", maxNameLength)
+			return Errorf(KindInvalid, field, "each name in the filter must be 1 to %d characters long", maxNameLength)
 		}
 		if strings.Contains(name, "*") {
 			patterns++
 		}
 	}
 	if len(r.Filter) > MaxFilterNames || patterns > MaxFilterPatterns {
-		return Errorf(KindTooLarge, field, "at most %d names, %d of them with a *", MaxFilterNames, MaxFilterPatterns)
+		return Errorf(KindTooLarge, field, "the filter can have at most %d names, of which at most %d can contain *", MaxFilterNames, MaxFilterPatterns)
 	}
 	return nil
 }

@@ -24,10 +24,10 @@ func TestAccessSettings_EquivalentComparesAllFields(t *testing.T) {
 		}
 		reflect.ValueOf(&other).Elem().Field(i).Set(sample)
 		if same := new(AccessSettings).Equivalent(&other); same != ignored[name] {
-			t.Errorf("with another %s: same is %t", name, same)
+			t.Errorf("with a different %s: Equivalent = %t", name, same)
 		}
 	}
 	if explicit := (&AccessSettings{Guard: DefaultGuard}); !explicit.Equivalent(new(AccessSettings)) {
-		t.Error("the default guard, written out, is another choice than none")
+		t.Error("an explicit default guard is not equivalent to the zero guard")
 	}
 }

@@ -75,7 +75,7 @@ func (a *Application) Validate() error {
 		}
 	}
 	if a.Default && a.InitiateURI == "" {
-		return Errorf(KindInvalid, "initiate_login_uri", "the default application needs an initiate_login_uri")
+		return Errorf(KindInvalid, "initiate_login_uri", "the default application must have an initiate_login_uri")
 	}
 	return nil
 }
@@ -84,16 +84,16 @@ func (a *Application) Validate() error {
 // differs between Go releases.
 func (a *Application) ValidateForLedger() error {
 	if a.Name == "" || len(a.Name) > maxNameLength {
-		return Errorf(KindInvalid, "name", "%s must have 1 to %d characters", "name", maxNameLength)
+		return Errorf(KindInvalid, "name", "%s must be 1 to %d characters long", "name", maxNameLength)
 	}
 	if len(a.Description) > MaxDescription {
-		return Errorf(KindInvalid, "description", "%s must have at most %d characters", "description", MaxDescription)
+		return Errorf(KindInvalid, "description", "%s must be at most %d characters", "description", MaxDescription)
 	}
 	if a.Algorithm != "" && a.Algorithm != AlgorithmRSA {
 		return Errorf(KindInvalid, "id_token_signed_response_alg", "the algorithm must be %s or %s", AlgorithmEC, AlgorithmRSA)
 	}
 	if len(a.RedirectURIs) == 0 {
-		return Errorf(KindInvalid, "redirect_uris", "an application needs a redirect URI")
+		return Errorf(KindInvalid, "redirect_uris", "an application must have at least one redirect URI")
 	}
 	if err := validateRedirectLimits("redirect_uris", a.RedirectURIs...); err != nil {
 		return err
@@ -109,11 +109,11 @@ func (a *Application) ValidateForLedger() error {
 
 func validateRedirectLimits(field string, uris ...string) error {
 	if len(uris) > MaxRedirectURIs {
-		return Errorf(KindTooLarge, field, "at most %d addresses", MaxRedirectURIs)
+		return Errorf(KindTooLarge, field, "at most %d URIs are allowed", MaxRedirectURIs)
 	}
 	for _, uri := range uris {
 		if len(uri) > maxRedirectLength {
-			return Errorf(KindInvalid, field, "an address has at most %d characters", maxRedirectLength)
+			return Errorf(KindInvalid, field, "the IP address must be at most %d characters", maxRedirectLength)
 		}
 	}
 	return nil

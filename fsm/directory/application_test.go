@@ -15,7 +15,7 @@ func TestApplication_Validate(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !good.IsPublic() || (&directory.Application{SecretHash: directory.Hash{1}}).IsPublic() {
-		t.Error("an application with a secret is public, or one without is not")
+		t.Error("IsPublic must be true exactly for applications without a secret")
 	}
 	long := "https://portal.example/" + strings.Repeat("a", 2000)
 	for name, c := range map[string]struct {
@@ -26,7 +26,7 @@ func TestApplication_Validate(t *testing.T) {
 	}{
 		"no name":           {func(a *directory.Application) { a.Name = "" }, directory.KindInvalid, "name", true},
 		"long name":         {func(a *directory.Application) { a.Name = strings.Repeat("a", 201) }, directory.KindInvalid, "name", true},
-		"nowhere":           {func(a *directory.Application) { a.RedirectURIs = nil }, directory.KindInvalid, "redirect_uris", true},
+		"no redirect URI":   {func(a *directory.Application) { a.RedirectURIs = nil }, directory.KindInvalid, "redirect_uris", true},
 		"too many":          {func(a *directory.Application) { a.RedirectURIs = make([]string, 11) }, directory.KindTooLarge, "redirect_uris", true},
 		"long":              {func(a *directory.Application) { a.RedirectURIs = []string{long} }, directory.KindInvalid, "redirect_uris", true},
 		"plain http":        {func(a *directory.Application) { a.RedirectURIs = []string{"http://portal.example/"} }, directory.KindInvalid, "redirect_uris", false},
@@ -39,7 +39,7 @@ func TestApplication_Validate(t *testing.T) {
 		c.change(&a)
 		wantError(t, name, a.Validate(), c.kind, c.field)
 		if err := a.ValidateForLedger(); (err != nil) != c.ledger {
-			t.Errorf("%s: the ledger says %v", name, err)
+			t.Errorf("%s: ValidateForLedger = %v", name, err)
 		}
 	}
 }

@@ -53,12 +53,12 @@ const (
 // exist.
 func ValidateAttributes(field string, names []string) error {
 	if len(names) > MaxAttributes {
-		return Errorf(KindTooLarge, field, "at most %d attributes", MaxAttributes)
+		return Errorf(KindTooLarge, field, "at most %d attributes are allowed", MaxAttributes)
 	}
 	for _, name := range names {
 		urn := name[:max(0, strings.LastIndexByte(name, ':'))]
 		if name != CustomAttributes && !ListsAttribute(StandardAttributes(), name) && (!IsURN(urn) || isStandardURN(urn) || strings.HasSuffix(name, ":")) {
-			return Errorf(KindInvalid, field, "there is no attribute %q: choose among %s; or %s, or URN:name, for those of an organization's own schemas",
+			return Errorf(KindInvalid, field, "unknown attribute %q; use one of %s, or use %s or URN:name for attributes from an organization's extension schemas",
 				Truncate(name, maxURNLength), strings.Join(StandardAttributes(), ", "), CustomAttributes)
 		}
 	}

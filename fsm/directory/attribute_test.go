@@ -48,7 +48,7 @@ func TestDisclose(t *testing.T) {
 	} {
 		org := directory.Organization{OrganizationFields: directory.OrganizationFields{Withheld: c.withheld}}
 		if got, _ := json.Marshal(org.Disclose(newUserWithDocument(ada), c.listed)); string(got) != c.want {
-			t.Errorf("%q without %q is %s, want %s", c.listed, c.withheld, got, c.want)
+			t.Errorf("list %q, withheld %q: got %s, want %s", c.listed, c.withheld, got, c.want)
 		}
 	}
 }

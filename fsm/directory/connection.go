@@ -157,7 +157,7 @@ func (c *Connection) validateIssuerURL() error {
 		return Errorf(KindInvalid, "issuer", "issuer must be an absolute https URL")
 	}
 	if issuer.User != nil || issuer.RawQuery != "" || issuer.Fragment != "" {
-		return Errorf(KindInvalid, "issuer", "issuer must have no user, query or fragment")
+		return Errorf(KindInvalid, "issuer", "issuer must not contain a user name, query or fragment")
 	}
 	return nil
 }
@@ -176,10 +176,10 @@ func (c *Connection) validateForLedger() error {
 func (c *Connection) fieldErrors() []error {
 	var issuerErr, clientErr error
 	if len(c.Issuer) > MaxIssuer || c.Issuer == "" {
-		issuerErr = Errorf(KindInvalid, "issuer", "%s must have 1 to %d characters", "issuer", MaxIssuer)
+		issuerErr = Errorf(KindInvalid, "issuer", "%s must be 1 to %d characters long", "issuer", MaxIssuer)
 	}
 	if c.ClientID == "" || len(c.ClientID) > maxClientID {
-		clientErr = Errorf(KindInvalid, "client_id", "%s must have 1 to %d characters", "client_id", maxClientID)
+		clientErr = Errorf(KindInvalid, "client_id", "%s must be 1 to %d characters long", "client_id", maxClientID)
 	}
 	return []error{issuerErr, clientErr, ValidateDomains(c.Domains), c.ConnectionSettings.Validate()}
 }
@@ -188,7 +188,7 @@ func (c *Connection) fieldErrors() []error {
 // also calls it.
 func ValidateDomains(domains []string) error {
 	if len(domains) > MaxDomains {
-		return Errorf(KindTooLarge, "domains", "at most %d domains", MaxDomains)
+		return Errorf(KindTooLarge, "domains", "at most %d domains are allowed", MaxDomains)
 	}
 	seen := make(map[string]bool, len(domains))
 	for _, domain := range domains {
@@ -212,7 +212,7 @@ func (s *ConnectionSettings) Validate() error {
 	}
 	for _, scope := range s.Scopes {
 		if scope == "" || len(scope) > maxScope || strings.ContainsAny(scope, " \t\r\n\"\\") {
-			return Errorf(KindInvalid, "scopes", "%q is not a scope", Truncate(scope, maxScope))
+			return Errorf(KindInvalid, "scopes", "%q is not a valid scope", Truncate(scope, maxScope))
 		}
 	}
 	if s.ResponseMode != ResponseQuery && s.ResponseMode != ResponseFormPost {
@@ -224,18 +224,18 @@ func (s *ConnectionSettings) Validate() error {
 		return Errorf(KindInvalid, "prompt", "prompt must be empty, login, consent or select_account")
 	}
 	if s.MaxAge < 0 || s.MaxAge > maxMaxAge {
-		return Errorf(KindInvalid, "max_age", "%s must be 0 to %d seconds", "max_age", maxMaxAge)
+		return Errorf(KindInvalid, "max_age", "%s must be between 0 and %d seconds", "max_age", maxMaxAge)
 	}
 	if len(s.ACRValues) > maxACRValues {
-		return Errorf(KindTooLarge, "acr_values", "at most %d acr_values", maxACRValues)
+		return Errorf(KindTooLarge, "acr_values", "at most %d acr_values are allowed", maxACRValues)
 	}
 	for _, acr := range s.ACRValues {
 		if acr == "" || len(acr) > maxACR || strings.ContainsFunc(acr, func(r rune) bool { return r <= ' ' || r > '~' }) {
-			return Errorf(KindInvalid, "acr_values", "%q is not an authentication context class", Truncate(acr, maxACR))
+			return Errorf(KindInvalid, "acr_values", "%q is not a valid authentication context class reference", Truncate(acr, maxACR))
 		}
 	}
 	if len(s.Name) > maxName {
-		return Errorf(KindInvalid, "name", "%s must have at most %d characters", "name", maxName)
+		return Errorf(KindInvalid, "name", "%s must be at most %d characters", "name", maxName)
 	}
 	return ValidateText("name", s.Name)
 }

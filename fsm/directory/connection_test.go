@@ -29,7 +29,7 @@ func TestConnectionSettings_Validate(t *testing.T) {
 		"response mode":   {func(s *directory.ConnectionSettings) { s.ResponseMode = "fragment" }, directory.KindInvalid, "response_mode"},
 		"prompt":          {func(s *directory.ConnectionSettings) { s.Prompt = "none" }, directory.KindInvalid, "prompt"},
 		"negative age":    {func(s *directory.ConnectionSettings) { s.MaxAge = -1 }, directory.KindInvalid, "max_age"},
-		"great age":       {func(s *directory.ConnectionSettings) { s.MaxAge = 365*24*3600 + 1 }, directory.KindInvalid, "max_age"},
+		"age too large":   {func(s *directory.ConnectionSettings) { s.MaxAge = 365*24*3600 + 1 }, directory.KindInvalid, "max_age"},
 		"empty acr":       {func(s *directory.ConnectionSettings) { s.ACRValues = []string{""} }, directory.KindInvalid, "acr_values"},
 		"two acrs in one": {func(s *directory.ConnectionSettings) { s.ACRValues = []string{"a b"} }, directory.KindInvalid, "acr_values"},
 		"long acr":        {func(s *directory.ConnectionSettings) { s.ACRValues = []string{strings.Repeat("a", 201)} }, directory.KindInvalid, "acr_values"},
@@ -70,7 +70,7 @@ func TestConnection_TrustFingerprint(t *testing.T) {
 		}
 		depends, known := inFingerprint[field.Name]
 		if !known {
-			t.Errorf("does a sign-in under way depend on %s?", field.Name)
+			t.Errorf("add %s to inFingerprint: does a sign-in in progress depend on it?", field.Name)
 			continue
 		}
 		seen++
@@ -91,16 +91,16 @@ func TestConnection_TrustFingerprint(t *testing.T) {
 			t.Fatalf("%s is a %s", field.Name, value.Kind())
 		}
 		if differs := changed.TrustFingerprint() != original.TrustFingerprint(); differs != depends {
-			t.Errorf("with another %s the fingerprint differs: %v", field.Name, differs)
+			t.Errorf("with a different %s: fingerprint changed = %v", field.Name, differs)
 		}
 	}
 	if seen != len(inFingerprint) {
-		t.Errorf("%d fields of %d", seen, len(inFingerprint))
+		t.Errorf("found %d fields, want %d", seen, len(inFingerprint))
 	}
 	two, one := original, original
 	two.ACRValues, one.ACRValues = []string{"a", "b"}, []string{"a b"}
 	if two.TrustFingerprint() == one.TrustFingerprint() {
-		t.Error("two values are as one")
+		t.Error("two ACR values have the same fingerprint as one value with a space")
 	}
 }
 
@@ -130,11 +130,11 @@ func TestConnection_RemindersDue(t *testing.T) {
 		0: 0, end - 30*oneDay - 1: 0, end - 30*oneDay: 1, end - 14*oneDay - 1: 1, end - 14*oneDay: 2, end - 7*oneDay: 3, end - oneDay - 1: 3, end - oneDay: 4, 2 * end: 4,
 	} {
 		if got := c.RemindersDue(now); got != want {
-			t.Errorf("%d days before the end %d reminders are due, want %d", (end-now)/oneDay, got, want)
+			t.Errorf("%d days before expiry: %d reminders are due, want %d", (end-now)/oneDay, got, want)
 		}
 	}
 	if got := new(directory.Connection).RemindersDue(end); got != 0 {
-		t.Errorf("%d reminders of an end that is not known", got)
+		t.Errorf("%d reminders are due without an expiry date", got)
 	}
 }
 

@@ -30,19 +30,19 @@ func TestConnectionRequestChoices_mergeKeepsUnchangedSettings(t *testing.T) {
 			changeField(t, &requested, field.Index)
 			requested.MarkUnchanged(&current)
 			if got := requested.MergeWith(&current); !reflect.DeepEqual(got, requested) {
-				t.Errorf("%s was chosen and is gone: %+v", field.Name, got)
+				t.Errorf("the requested change of %s was lost: %+v", field.Name, got)
 			}
 			unchanged := current
 			unchanged.MarkUnchanged(&current)
 			changeField(t, &later, field.Index)
 			later.Kept = unchanged.Kept
 			if got := unchanged.MergeWith(&later); !reflect.DeepEqual(got, later) {
-				t.Errorf("%s was changed meanwhile and is back: %+v", field.Name, got)
+				t.Errorf("a concurrent change of %s was overwritten: %+v", field.Name, got)
 			}
 		}
 	}
 	if seen < 16 {
-		t.Errorf("%d fields", seen)
+		t.Errorf("checked only %d fields", seen)
 	}
 }
 
@@ -58,7 +58,7 @@ func changeField(t *testing.T, c *directory.ConnectionRequestChoices, index []in
 	case reflect.Slice:
 		value.Set(reflect.ValueOf([]string{"other"}))
 	default:
-		t.Fatalf("a %s", value.Kind())
+		t.Fatalf("unsupported field kind %s", value.Kind())
 	}
 }
 

@@ -131,20 +131,20 @@ func (r *ConnectionRequest) ToConnection() *Connection {
 // calls this function and must not depend on the toolchain's Unicode tables.
 func ValidateBreakGlass(addresses, domains []string) error {
 	if len(addresses) > MaxBreakGlass {
-		return Errorf(KindTooLarge, "break_glass", "at most %d break-glass addresses", MaxBreakGlass)
+		return Errorf(KindTooLarge, "break_glass", "at most %d break-glass addresses are allowed", MaxBreakGlass)
 	}
 	seen := make(map[string]bool, len(addresses))
 	for _, address := range addresses {
 		domain := EmailDomain(address)
 		if domain == "" || !IsASCII(address) || Fold(address) != address {
-			return Errorf(KindInvalid, "break_glass", "%q is not an e-mail address", Truncate(address, maxNameLength))
+			return Errorf(KindInvalid, "break_glass", "%q is not a valid email address", Truncate(address, maxNameLength))
 		}
 		if seen[address] {
 			return Errorf(KindInvalid, "break_glass", "%q is listed twice", address)
 		}
 		seen[address] = true
 		if !isWithinDomains(domain, domains) {
-			return Errorf(KindInvalid, "break_glass", "%q is in none of the organization's domains, nor in a subdomain of one", address)
+			return Errorf(KindInvalid, "break_glass", "%q must be in one of the organization's domains or their subdomains", address)
 		}
 	}
 	return nil

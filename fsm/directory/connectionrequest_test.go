@@ -25,7 +25,7 @@ func TestConnectionRequestState_CanTransitionTo(t *testing.T) {
 		}
 		parsed, ok := directory.ParseConnectionRequestState(state.String())
 		if ok != state.Valid() || ok && parsed != state {
-			t.Errorf("%s is read as %s, %v", state, parsed, ok)
+			t.Errorf("%s is parsed as %s, %v", state, parsed, ok)
 		}
 		final := state == directory.ConnectionRequestActive || state == directory.ConnectionRequestDisabled
 		if state.Valid() && state.IsEditable() == final {
@@ -64,7 +64,7 @@ func TestConnectionRequestChoices_Validate(t *testing.T) {
 	relative.Issuer = "/issuer"
 	wantError(t, "relative issuer", relative.Validate(), directory.KindInvalid, "issuer")
 	if err := relative.ValidateForLedger(); err != nil {
-		t.Errorf("the ledger read a web address: %v", err)
+		t.Errorf("ValidateForLedger parsed the issuer URL: %v", err)
 	}
 }
 
@@ -78,18 +78,18 @@ func TestValidateBreakGlass(t *testing.T) {
 		addresses []string
 		kind      directory.Kind
 	}{
-		"none":                  {nil, 0},
-		"as many as may be":     {many[1:], 0},
-		"subdomain":             {[]string{"a@deep.down.acme.example"}, 0},
-		"too many":              {many, directory.KindTooLarge},
-		"upper case":            {[]string{"A@acme.example"}, directory.KindInvalid},
-		"twice":                 {[]string{"a@acme.example", "a@acme.example"}, directory.KindInvalid},
-		"no address":            {[]string{"acme.example"}, directory.KindInvalid},
-		"not ASCII":             {[]string{"\u0430@acme.example"}, directory.KindInvalid}, // a Cyrillic a
-		"other domain":          {[]string{"a@other.example"}, directory.KindInvalid},
-		"domain above":          {[]string{"a@acme.test"}, directory.KindInvalid},
-		"domain with that end":  {[]string{"a@notacme.example"}, directory.KindInvalid},
-		"domain that begins so": {[]string{"a@acme.example.evil.example"}, directory.KindInvalid},
+		"none":                        {nil, 0},
+		"maximum number":              {many[1:], 0},
+		"subdomain":                   {[]string{"a@deep.down.acme.example"}, 0},
+		"too many":                    {many, directory.KindTooLarge},
+		"upper case":                  {[]string{"A@acme.example"}, directory.KindInvalid},
+		"twice":                       {[]string{"a@acme.example", "a@acme.example"}, directory.KindInvalid},
+		"not an email address":        {[]string{"acme.example"}, directory.KindInvalid},
+		"not ASCII":                   {[]string{"\u0430@acme.example"}, directory.KindInvalid}, // a Cyrillic a
+		"other domain":                {[]string{"a@other.example"}, directory.KindInvalid},
+		"parent domain":               {[]string{"a@acme.test"}, directory.KindInvalid},
+		"domain with the same suffix": {[]string{"a@notacme.example"}, directory.KindInvalid},
+		"domain with the same prefix": {[]string{"a@acme.example.evil.example"}, directory.KindInvalid},
 	} {
 		err := directory.ValidateBreakGlass(c.addresses, domains)
 		if directory.KindOf(err) != c.kind {
@@ -119,10 +119,10 @@ func TestOrganization_signInPolicyAndAccountKinds(t *testing.T) {
 		}
 	}
 	if got := (directory.SignInPolicy{}).Lifetime(); got != directory.DefaultSessionLifetime {
-		t.Errorf("a session lives for %d", got)
+		t.Errorf("default session lifetime = %d", got)
 	}
 	if got := (directory.SignInPolicy{SessionLifetime: minute}).Lifetime(); got != minute {
-		t.Errorf("a session lives for %d", got)
+		t.Errorf("session lifetime = %d", got)
 	}
 	o := directory.Organization{OrganizationFields: directory.OrganizationFields{RootEmail: "root@acme.example", BreakGlass: []string{"glass@acme.example", "root@acme.example"}}}
 	for address, want := range map[string]directory.AccountKind{
@@ -134,6 +134,6 @@ func TestOrganization_signInPolicyAndAccountKinds(t *testing.T) {
 		}
 	}
 	if got := new(directory.Organization).AccountKind(""); got != directory.AccountNone {
-		t.Errorf("nobody is of kind %d where there is no root address", got)
+		t.Errorf("the empty address has kind %d in an organization without a root address", got)
 	}
 }

@@ -135,7 +135,7 @@ func TestOrganization_Validate(t *testing.T) {
 		"long domain":        {func(o *directory.Organization) { o.Domains = []string{strings.Repeat("a.", 127) + "ab"} }, "domains"},
 		"domain twice":       {func(o *directory.Organization) { o.Domains = []string{"a.example", "a.example"} }, "domains"},
 		"too many domains":   {func(o *directory.Organization) { o.Domains = make([]string, 101) }, "domains"},
-		"root is no address": {func(o *directory.Organization) { o.RootEmail = "root" }, "root.email"},
+		"invalid root email": {func(o *directory.Organization) { o.RootEmail = "root" }, "root.email"},
 		"unknown profile":    {func(o *directory.Organization) { o.Profile = "lax" }, "scim_profile"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -158,18 +158,18 @@ func TestConnection_Validate(t *testing.T) {
 		change func(*directory.Connection)
 		field  string
 	}{
-		"no issuer":        {func(c *directory.Connection) { c.Issuer = "" }, "issuer"},
-		"relative issuer":  {func(c *directory.Connection) { c.Issuer = "/issuer" }, "issuer"},
-		"other scheme":     {func(c *directory.Connection) { c.Issuer = "ftp://idp.example" }, "issuer"},
-		"issuer of nobody": {func(c *directory.Connection) { c.Issuer = "https://" }, "issuer"},
-		"unreadable":       {func(c *directory.Connection) { c.Issuer = "https://idp example" }, "issuer"},
-		"issuer's user":    {func(c *directory.Connection) { c.Issuer = "https://me@idp.example" }, "issuer"},
-		"issuer's query":   {func(c *directory.Connection) { c.Issuer = "https://idp.example?a=b" }, "issuer"},
-		"no client":        {func(c *directory.Connection) { c.ClientID = "" }, "client_id"},
-		"long client":      {func(c *directory.Connection) { c.ClientID = strings.Repeat("c", 513) }, "client_id"},
-		"unknown method":   {func(c *directory.Connection) { c.AuthMethod = "none" }, "auth_method"},
-		"scope with space": {func(c *directory.Connection) { c.Scopes = []string{"a b"} }, "scopes"},
-		"empty scope":      {func(c *directory.Connection) { c.Scopes = []string{""} }, "scopes"},
+		"no issuer":           {func(c *directory.Connection) { c.Issuer = "" }, "issuer"},
+		"relative issuer":     {func(c *directory.Connection) { c.Issuer = "/issuer" }, "issuer"},
+		"other scheme":        {func(c *directory.Connection) { c.Issuer = "ftp://idp.example" }, "issuer"},
+		"issuer without host": {func(c *directory.Connection) { c.Issuer = "https://" }, "issuer"},
+		"malformed issuer":    {func(c *directory.Connection) { c.Issuer = "https://idp example" }, "issuer"},
+		"issuer with user":    {func(c *directory.Connection) { c.Issuer = "https://me@idp.example" }, "issuer"},
+		"issuer with query":   {func(c *directory.Connection) { c.Issuer = "https://idp.example?a=b" }, "issuer"},
+		"no client":           {func(c *directory.Connection) { c.ClientID = "" }, "client_id"},
+		"long client":         {func(c *directory.Connection) { c.ClientID = strings.Repeat("c", 513) }, "client_id"},
+		"unknown method":      {func(c *directory.Connection) { c.AuthMethod = "none" }, "auth_method"},
+		"scope with space":    {func(c *directory.Connection) { c.Scopes = []string{"a b"} }, "scopes"},
+		"empty scope":         {func(c *directory.Connection) { c.Scopes = []string{""} }, "scopes"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			connection := good
@@ -192,7 +192,7 @@ func TestExpired_sessionsAndTokens(t *testing.T) {
 	forever, token := directory.Token{}, directory.Token{Expires: 100}
 	for now, want := range map[directory.Time]bool{99: false, 100: true, 101: true} {
 		if session.Expired(now) != want || token.Expired(now) != want || forever.Expired(now) {
-			t.Errorf("at %d: session %v, token %v, token without end %v", now, session.Expired(now), token.Expired(now), forever.Expired(now))
+			t.Errorf("at %d: session %v, token %v, token without expiry %v", now, session.Expired(now), token.Expired(now), forever.Expired(now))
 		}
 	}
 	if err := directory.ValidateTokenName("Entra"); err != nil {

@@ -20,7 +20,7 @@ func FuzzDocument(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		if d := Pack(text); d.Text() != text || d.Len() != len(text) || d != Pack(text) {
-			t.Errorf("%q comes back as %q of %d bytes", text, d.Text(), d.Len())
+			t.Errorf("%q is unpacked as %q of %d bytes", text, d.Text(), d.Len())
 		}
 	})
 }
@@ -31,7 +31,7 @@ func TestDocument_fragmentsHaveUniqueCodes(t *testing.T) {
 	for _, fragment := range fragments {
 		d := Pack(fragment)
 		if d.Text() != fragment || len(d.packed) > 3 || seen[d.packed] != "" {
-			t.Errorf("%s takes %d bytes, which are also those of %q", fragment, len(d.packed), seen[d.packed])
+			t.Errorf("%s is packed into %d bytes; fragment with the same code: %q", fragment, len(d.packed), seen[d.packed])
 		}
 		seen[d.packed] = fragment
 	}
@@ -47,16 +47,16 @@ func TestUser_SetDocumentSharesMemory(t *testing.T) {
 	u.SetDocument(sampleDocument)
 	if u.ID != before.ID || u.UserName != before.UserName || u.UserNameKey != before.UserNameKey || u.DisplayName != before.DisplayName || u.Email() != before.Email() ||
 		u.ExternalID != "" || u.Attributes.Text() != sampleDocument {
-		t.Errorf("other texts: %+v", u)
+		t.Errorf("the user's fields changed: %+v", u)
 	}
 	first := uintptr(unsafe.Pointer(unsafe.StringData(u.Attributes.packed)))
 	for _, text := range []string{string(u.ID), u.UserNameKey, u.DisplayName, u.Emails[0]} {
 		if addr := uintptr(unsafe.Pointer(unsafe.StringData(text))); addr < first || addr > first+400 {
-			t.Errorf("%q stands elsewhere", text)
+			t.Errorf("%q does not share the document's memory", text)
 		}
 	}
 	if n := len(u.Attributes.packed); n > len(sampleDocument)*45/100 {
-		t.Errorf("a document of %d bytes takes %d", len(sampleDocument), n)
+		t.Errorf("a document of %d bytes is packed into %d", len(sampleDocument), n)
 	}
 }
 
@@ -66,15 +66,15 @@ func TestDocument_LookupString(t *testing.T) {
 		document, member, want string
 		ok, certain            bool
 	}{
-		"first of its kind":              {sampleDocument, "userName", "bjensen@acme.example", true, true},
-		"behind the name":                {sampleDocument, "displayName", "Babs Jensen", true, true},
-		"behind another text":            {sampleDocument, "title", "Tour Guide", true, true},
-		"not there":                      {sampleDocument, "nickName", "", false, true},
-		"in another object":              {inner, "displayName", "", false, false},
-		"with an escape":                 {`{"userName":"a\"b"}`, "userName", "", false, false},
-		"of a name that no document has": {sampleDocument, "shoeSize", "", false, false},
-		"in no document":                 {"", "userName", "", false, false},
-		"cut off":                        {`{"userName":"a`, "userName", "", false, false},
+		"early attribute":       {sampleDocument, "userName", "bjensen@acme.example", true, true},
+		"after the name object": {sampleDocument, "displayName", "Babs Jensen", true, true},
+		"after another string":  {sampleDocument, "title", "Tour Guide", true, true},
+		"missing":               {sampleDocument, "nickName", "", false, true},
+		"in a nested object":    {inner, "displayName", "", false, false},
+		"with an escape":        {`{"userName":"a\"b"}`, "userName", "", false, false},
+		"unknown attribute":     {sampleDocument, "shoeSize", "", false, false},
+		"empty document":        {"", "userName", "", false, false},
+		"truncated document":    {`{"userName":"a`, "userName", "", false, false},
 	} {
 		if text, ok, certain := Pack(c.document).LookupString(c.member); text != c.want || ok != c.ok || certain != c.certain {
 			t.Errorf("%s: %q, %v, %v", name, text, ok, certain)

@@ -9,14 +9,14 @@ func TestJoinErrors(t *testing.T) {
 	name, slug := Errorf(KindInvalid, "name", "name is required"), Errorf(KindConflict, "slug", "acme is taken")
 	internalErr := errors.New("the connection is lost")
 	if err := JoinErrors(nil, nil); err != nil {
-		t.Errorf("nothing wrong is %v", err)
+		t.Errorf("JoinErrors(nil, nil) = %v", err)
 	}
 	if err := JoinErrors(name, internalErr); !errors.Is(err, internalErr) {
-		t.Errorf("a fault of ours is hidden: %v", err)
+		t.Errorf("the internal error is hidden: %v", err)
 	}
 	err := JoinErrors(JoinErrors(name, slug), Errorf(KindInvalid, "root", "root is no address"))
 	e, ok := errors.AsType[*Error](err)
 	if !ok || e.Field != "name" || len(e.Also) != 2 || e.Also[0].Field != "slug" || e.Also[1].Field != "root" || len(name.Also) != 0 {
-		t.Errorf("three refusals together are %+v", e)
+		t.Errorf("three joined errors = %+v", e)
 	}
 }

@@ -26,11 +26,11 @@ func (g *Grant) Expired(now Time) bool { return g.Expires != 0 && now >= g.Expir
 func (g *Grant) Validate() error {
 	switch {
 	case g.Team != "" && !g.Role.IsTeamRole():
-		return Errorf(KindInvalid, "role", "the role in a team is member or administrator")
+		return Errorf(KindInvalid, "role", "a team role must be member or administrator")
 	case g.Team == "" && g.Override:
-		return Errorf(KindInvalid, "override", "only a role in a team can be overridden")
+		return Errorf(KindInvalid, "override", "only team roles can be overridden")
 	case g.Team == "" && (g.Role == "" || g.Role == RoleMember):
-		return Errorf(KindInvalid, "role", "everybody in an organization is a member; name another role")
+		return Errorf(KindInvalid, "role", "every user already has the member role; specify a different role")
 	}
 	return nil
 }

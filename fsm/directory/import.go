@@ -33,7 +33,7 @@ const (
 func ValidateSCIMID(id string) error {
 	isInvalid := func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune(`"\/%?#`, r) }
 	if id == "" || len(id) > maxSCIMID || id[0] == '.' || strings.HasPrefix(id, "bulkId:") || strings.ContainsFunc(id, isInvalid) {
-		return Errorf(KindInvalid, "scim_id", `a SCIM id has 1 to %d ASCII characters, no space and none of "\/%%?#, and no dot in front`, maxSCIMID)
+		return Errorf(KindInvalid, "scim_id", `a SCIM ID must be 1 to %d ASCII characters, must not start with a dot, and must not contain spaces or any of "\/%%?#`, maxSCIMID)
 	}
 	return nil
 }
@@ -54,10 +54,10 @@ func ValidateSCIMPath(path string) error {
 	isInvalid := func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune(`"\%?#`, r) }
 	isEmptyOrDots := func(segment string) bool { return strings.Trim(segment, ".") == "" }
 	if len(segments) < 2 || segments[0] != "" || len(path) > maxSCIMPath || strings.ContainsFunc(path, isInvalid) || slices.ContainsFunc(segments[1:], isEmptyOrDots) {
-		return Errorf(KindInvalid, "scim_path", "scim_path must be a path like /scim/v2, of at most %d characters", maxSCIMPath)
+		return Errorf(KindInvalid, "scim_path", "scim_path must be a path of at most %d characters, such as /scim/v2", maxSCIMPath)
 	}
 	if slices.Contains(reservedPathRoots, segments[1]) && !slices.Contains(segments, "scim") && !slices.Contains(segments, "scim2") {
-		return Errorf(KindInvalid, "scim_path", "the service has addresses of its own below /%s: let your proxy rewrite the path to /scim/v2", segments[1])
+		return Errorf(KindInvalid, "scim_path", "paths under /%s are reserved; configure your proxy to rewrite the path to /scim/v2", segments[1])
 	}
 	return nil
 }

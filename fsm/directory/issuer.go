@@ -26,7 +26,7 @@ func CheckAuthority(authority string) error {
 	}
 	if strings.ContainsAny(authority, "{}") || strings.Contains(strings.ToLower(authority), "%7b") {
 		return Errorf(KindInvalid, "issuer",
-			"the issuer has a placeholder for the tenant, so it accepts the accounts of every tenant; use the address with your own tenant's id")
+			"the issuer contains a tenant placeholder, so it would accept accounts from any tenant; use the URL with your own tenant ID")
 	}
 	if idp.ByIssuer(authority).ID != "entra" {
 		return nil
@@ -34,8 +34,7 @@ func CheckAuthority(authority string) error {
 	tenant, _ := entraTenant(u)
 	if slices.Contains([]string{"", "common", "organizations", "consumers", entraConsumers}, tenant) {
 		return Errorf(KindInvalid, "issuer",
-			"this is Microsoft's multi-tenant authority, which accepts the accounts of every tenant; "+
-				"use https://%s/{your tenant's id}/v2.0", entraHost)
+			"this is Microsoft's multi-tenant authority, which accepts accounts from any tenant; use https://%s/{your tenant ID}/v2.0", entraHost)
 	}
 	return nil
 }
@@ -55,7 +54,7 @@ func ResolveIssuer(authority, issuer string) (string, error) {
 		return issuer, nil
 	}
 	return "", Errorf(KindInvalid, "issuer",
-		"the discovery document names another issuer, %q; give that one if it is yours", Truncate(issuer, maxIssuerInError))
+		"the discovery document specifies a different issuer, %q; if it is yours, enter it as the issuer", Truncate(issuer, maxIssuerInError))
 }
 
 const maxIssuerInError = 200

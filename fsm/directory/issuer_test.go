@@ -88,7 +88,7 @@ func FuzzAdoptIssuer(f *testing.F) {
 		matches := strings.TrimSuffix(authority, "/") == strings.TrimSuffix(adopted, "/")
 		microsoft := strings.HasPrefix(adopted, "https://login.microsoftonline.com/") || strings.HasPrefix(adopted, "https://sts.windows.net/")
 		if adopted != issuer || !matches && !microsoft || strings.Contains(strings.ToLower(adopted), "{tenantid}") {
-			t.Errorf("%q with %q adopts %q", authority, issuer, adopted)
+			t.Errorf("authority %q and issuer %q resolve to %q", authority, issuer, adopted)
 		}
 	})
 }

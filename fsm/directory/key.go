@@ -81,23 +81,23 @@ func (k *Key) Expired(now Time) bool { return now >= k.Expires }
 func (k *Key) Validate(now Time) error {
 	switch {
 	case k.Kind > KeyConsoleLink:
-		return Errorf(KindInvalid, "kind", "there is no key of kind %d", k.Kind)
+		return Errorf(KindInvalid, "kind", "unknown key kind %d", k.Kind)
 	case k.Name == "" || len(k.Name) > maxNameLength:
-		return Errorf(KindInvalid, "name", "%s must have 1 to %d characters", "name", maxNameLength)
+		return Errorf(KindInvalid, "name", "%s must be 1 to %d characters long", "name", maxNameLength)
 	case len(k.Rights) == 0 && k.Kind != KeyConsoleLink, len(k.Rights) > maxKeyPermissions:
-		return Errorf(KindInvalid, "rights", "choose 1 to %d rights for the key", maxKeyPermissions)
+		return Errorf(KindInvalid, "rights", "an API key must have 1 to %d permissions", maxKeyPermissions)
 	case len(k.Organizations) > maxKeyOrganizations || k.Organization != "" && len(k.Organizations) > 0:
-		return Errorf(KindInvalid, "organizations", "a key of the region may be limited to at most %d organizations", maxKeyOrganizations)
+		return Errorf(KindInvalid, "organizations", "a region API key can be restricted to at most %d organizations", maxKeyOrganizations)
 	case len(k.ReturnURL) > maxReturnURL:
-		return Errorf(KindInvalid, "return_url", "%s must have at most %d characters", "return_url", maxReturnURL)
+		return Errorf(KindInvalid, "return_url", "%s must be at most %d characters", "return_url", maxReturnURL)
 	case k.Expires <= now:
 		return Errorf(KindInvalid, "expires_at", "%s must be in the future", "expires_at")
 	case k.Expires > now+MaxKeyLifetime:
-		return Errorf(KindInvalid, "expires_at", "%s must be within five years", "expires_at")
+		return Errorf(KindInvalid, "expires_at", "%s must be at most five years in the future", "expires_at")
 	}
 	for _, permission := range k.Rights {
 		if permission == "" || len(permission) > maxPermissionLength {
-			return Errorf(KindInvalid, "rights", "a right has 1 to %d characters", maxPermissionLength)
+			return Errorf(KindInvalid, "rights", "a permission name must be 1 to %d characters long", maxPermissionLength)
 		}
 	}
 	return nil

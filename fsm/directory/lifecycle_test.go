@@ -59,7 +59,7 @@ func FuzzReplaceUserName(f *testing.F) {
 			return
 		}
 		if err := json.Unmarshal([]byte(got), &after); err != nil {
-			t.Fatalf("%s is no JSON any more: %s: %v", document, got, err)
+			t.Fatalf("%s is no longer valid JSON: %s: %v", document, got, err)
 		}
 		if strings.Count(document, `"userName"`) > 1 {
 			return // with duplicate keys, the decoder uses the last one
@@ -81,12 +81,12 @@ func TestRenameTarget(t *testing.T) {
 		user    directory.User
 		renamed bool
 	}{
-		"other name":   {directory.User{Source: directory.SourceSCIM, UserNameKey: "a", Emails: []string{"a@x", "b@x"}}, true},
-		"invited":      {directory.User{Source: directory.SourceInvited, UserNameKey: "a", Emails: []string{"a@x"}}, true},
-		"root":         {directory.User{Source: directory.SourceRoot, UserNameKey: "a", Emails: []string{"a@x"}}, false},
-		"so already":   {directory.User{Source: directory.SourceSCIM, UserNameKey: "a@x", Emails: []string{"a@x"}}, false},
-		"second only":  {directory.User{Source: directory.SourceSCIM, UserNameKey: "b@x", Emails: []string{"a@x", "b@x"}}, true},
-		"nothing else": {directory.User{Source: directory.SourceSCIM, UserNameKey: "a"}, false},
+		"other name":        {directory.User{Source: directory.SourceSCIM, UserNameKey: "a", Emails: []string{"a@x", "b@x"}}, true},
+		"invited":           {directory.User{Source: directory.SourceInvited, UserNameKey: "a", Emails: []string{"a@x"}}, true},
+		"root":              {directory.User{Source: directory.SourceRoot, UserNameKey: "a", Emails: []string{"a@x"}}, false},
+		"already renamed":   {directory.User{Source: directory.SourceSCIM, UserNameKey: "a@x", Emails: []string{"a@x"}}, false},
+		"secondary address": {directory.User{Source: directory.SourceSCIM, UserNameKey: "b@x", Emails: []string{"a@x", "b@x"}}, true},
+		"no address":        {directory.User{Source: directory.SourceSCIM, UserNameKey: "a"}, false},
 	} {
 		if to, renamed := c.user.RenameTarget(); renamed != c.renamed || renamed && to != "a@x" {
 			t.Errorf("%s: %q %v", name, to, renamed)
@@ -101,7 +101,7 @@ func TestSyncMethod_namesRoundTrip(t *testing.T) {
 			t.Errorf("method %d is %q, want %q", i, got, name)
 		}
 		if m, ok := directory.ParseSyncMethod(name); ok != (name != "") || ok && m != directory.SyncMethod(i) {
-			t.Errorf("%q is read as %d %v", name, m, ok)
+			t.Errorf("%q is parsed as %d, %v", name, m, ok)
 		}
 	}
 }
@@ -135,6 +135,6 @@ func TestSyncRow_Truncate(t *testing.T) {
 	}
 	twice := truncated.Truncate()
 	if twice.Detail != truncated.Detail || len(twice.Changes) != 30 {
-		t.Error("a row that fits was cut again")
+		t.Error("a row within the limits was truncated again")
 	}
 }

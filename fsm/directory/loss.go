@@ -201,11 +201,11 @@ func (g Guard) IsExceeded(lost, total int) bool {
 func (g Guard) Validate() error {
 	switch {
 	case g.People < 0 || g.People > MaxLossFacts:
-		return Errorf(KindInvalid, "guard.people", "%s must be 1 to %d", "people", MaxLossFacts)
+		return Errorf(KindInvalid, "guard.people", "%s must be between 1 and %d", "people", MaxLossFacts)
 	case g.Percent < 0 || g.Percent > 100:
-		return Errorf(KindInvalid, "guard.percent", "percent must be 1 to 100")
+		return Errorf(KindInvalid, "guard.percent", "percent must be between 1 and 100")
 	case g.Window < 0 || g.Window > MaxGuardWindow || g.Window != 0 && g.Window < minute:
-		return Errorf(KindInvalid, "guard.window", "the window is a minute to a day")
+		return Errorf(KindInvalid, "guard.window", "the window must be between one minute and one day")
 	}
 	return nil
 }

@@ -66,7 +66,7 @@ func (m *Move) CheckWritable() *Error {
 // CheckConsent returns an error unless an owner has consented to the move.
 func (m *Move) CheckConsent() *Error {
 	if m.State != MoveConsented && m.State != MoveFrozen {
-		return Errorf(KindConflict, "", "no owner of the organization has consented to a move")
+		return Errorf(KindConflict, "", "an owner of the organization must consent to the move first")
 	}
 	return nil
 }

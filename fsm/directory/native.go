@@ -25,9 +25,9 @@ func (a *Application) validateAppRedirect(field, uri string) error {
 	case err != nil || slices.Contains([]string{"", "http", "https"}, parsed.Scheme):
 		return validateRedirect(field, uri)
 	case slices.Contains(browserSchemes, parsed.Scheme) || parsed.Opaque != "" || parsed.User != nil || strings.Contains(uri, "#"):
-		return Errorf(KindInvalid, field, "redirect URI %q must be https, http on loopback, or like com.example.app:/callback", uri)
+		return Errorf(KindInvalid, field, "redirect URI %q must use https, http on a loopback address, or a custom scheme such as com.example.app:/callback", uri)
 	case !a.IsPublic():
-		return Errorf(KindInvalid, field, "redirect URI %q must be https, or http on loopback; only a public application has a scheme of its own", uri)
+		return Errorf(KindInvalid, field, "redirect URI %q must use https, or http on a loopback address; only public applications can use a custom scheme", uri)
 	}
 	return nil
 }

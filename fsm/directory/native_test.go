@@ -39,7 +39,7 @@ func TestApplication_IsRegisteredURI(t *testing.T) {
 		}
 	}
 	if confidential.IsRegisteredURI(nativeURIs, "http://127.0.0.1:51004/cb") || !confidential.IsRegisteredURI(nativeURIs, "http://127.0.0.1/cb") {
-		t.Error("an application with a secret chooses its port, or has none")
+		t.Error("a confidential application must match its registered URI exactly, including the port")
 	}
 }
 
@@ -55,10 +55,10 @@ func FuzzApplication_Registered(f *testing.F) {
 			want, _ := url.Parse(known)
 			got, err := url.Parse(uri)
 			if err != nil || got.Hostname() != want.Hostname() {
-				t.Fatalf("%q counts as %q", uri, known)
+				t.Fatalf("%q matches %q", uri, known)
 			}
 			if got.Host = want.Host; got.String() != known {
-				t.Fatalf("%q counts as %q", uri, known)
+				t.Fatalf("%q matches %q", uri, known)
 			}
 		}
 	})

@@ -105,10 +105,10 @@ func (p SignInPolicy) Lifetime() Time {
 func (p SignInPolicy) Validate() error {
 	const minDuration, maxDuration = Time(60_000_000), 30 * day
 	if p.SessionLifetime != 0 && (p.SessionLifetime < minDuration || p.SessionLifetime > maxDuration) {
-		return Errorf(KindInvalid, "session_lifetime", "%s must be a minute to 30 days", "session_lifetime")
+		return Errorf(KindInvalid, "session_lifetime", "%s must be between one minute and 30 days", "session_lifetime")
 	}
 	if p.SessionIdle != 0 && (p.SessionIdle < minDuration || p.SessionIdle > maxDuration) {
-		return Errorf(KindInvalid, "session_idle", "%s must be a minute to 30 days", "session_idle")
+		return Errorf(KindInvalid, "session_idle", "%s must be between one minute and 30 days", "session_idle")
 	}
 	return nil
 }
@@ -128,10 +128,10 @@ func (o *Organization) Validate() error {
 		return err
 	}
 	if name := strings.TrimSpace(o.Name); name == "" || len(o.Name) > maxNameLength {
-		return Errorf(KindInvalid, "name", "%s must have 1 to %d characters", "name", maxNameLength)
+		return Errorf(KindInvalid, "name", "%s must be 1 to %d characters long", "name", maxNameLength)
 	}
 	if len(o.Domains) > MaxDomains {
-		return Errorf(KindInvalid, "domains", "at most %d domains", MaxDomains)
+		return Errorf(KindInvalid, "domains", "at most %d domains are allowed", MaxDomains)
 	}
 	seen := make(map[string]bool, len(o.Domains))
 	for _, domain := range o.Domains {
@@ -144,7 +144,7 @@ func (o *Organization) Validate() error {
 		seen[domain] = true
 	}
 	if o.RootEmail != "" && EmailDomain(o.RootEmail) == "" {
-		return Errorf(KindInvalid, "root.email", "%q is not an e-mail address", o.RootEmail)
+		return Errorf(KindInvalid, "root.email", "%q is not a valid email address", o.RootEmail)
 	}
 	if !o.Profile.Valid() {
 		return Errorf(KindInvalid, "scim_profile", "scim_profile must be interop, strict or entra")
@@ -187,13 +187,13 @@ func (o *Organization) validateProvisioning() error {
 		return Errorf(KindInvalid, "scim", "scim must be off, requested, approved or active")
 	}
 	if len(o.Principal) > maxPrincipalLength {
-		return Errorf(KindInvalid, "principal", "%s must have at most %d characters", "principal", maxPrincipalLength)
+		return Errorf(KindInvalid, "principal", "%s must be at most %d characters", "principal", maxPrincipalLength)
 	}
 	if !o.DeletePolicy.Valid() {
 		return Errorf(KindInvalid, "delete_policy", "delete_policy must be delete or deactivate")
 	}
 	if len(o.Plan) > maxPlanLength {
-		return Errorf(KindInvalid, "plan", "%s must have at most %d characters", "plan", maxPlanLength)
+		return Errorf(KindInvalid, "plan", "%s must be at most %d characters", "plan", maxPlanLength)
 	}
 	return nil
 }
@@ -208,7 +208,7 @@ func ValidateSlug(slug string) error {
 		return Errorf(KindInvalid, "slug", "the short name %q is reserved", slug)
 	}
 	if !isDNSLabel(slug) {
-		return Errorf(KindInvalid, "slug", "the short name must be 1 to %d lowercase letters, digits or inner hyphens", maxSlugLength)
+		return Errorf(KindInvalid, "slug", "the short name must be 1 to %d lowercase letters, digits or hyphens, and must not start or end with a hyphen", maxSlugLength)
 	}
 	return nil
 }
@@ -217,11 +217,11 @@ func ValidateSlug(slug string) error {
 func ValidateDomain(domain string) error {
 	labels := strings.Split(domain, ".")
 	if len(domain) > 253 || len(labels) < 2 {
-		return Errorf(KindInvalid, "domains", "%q is not a domain name", domain)
+		return Errorf(KindInvalid, "domains", "%q is not a valid domain name", domain)
 	}
 	for _, label := range labels {
 		if !isDNSLabel(label) {
-			return Errorf(KindInvalid, "domains", "%q is not a lower-case domain name in its ASCII form", domain)
+			return Errorf(KindInvalid, "domains", "%q must be a valid domain name in lowercase ASCII form", domain)
 		}
 	}
 	return nil

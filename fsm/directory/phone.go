@@ -84,14 +84,14 @@ var phoneSeparators = strings.NewReplacer(" ", "", "-", "", "(", "", ")", "", ".
 // Errors may be logged, so they never include the number.
 func ParsePhone(input string) (string, error) {
 	if len(input) > maxPhoneInput {
-		return "", Errorf(KindInvalid, "number", "this is too long for a telephone number")
+		return "", Errorf(KindInvalid, "number", "the phone number is too long")
 	}
 	text := strings.TrimSpace(input)
 	if scheme, rest, found := strings.Cut(text, ":"); found && strings.EqualFold(scheme, "tel") {
 		text = rest // an RFC 3966 URI, as SCIM recommends
 	}
 	if text = phoneSeparators.Replace(strings.Replace(text, "(0)", "", 1)); text == "" { // the zero in "+44 (0)20" is only for domestic calls
-		return "", Errorf(KindInvalid, "number", "a telephone number is required, with its country code, such as +1 555 010 0199")
+		return "", Errorf(KindInvalid, "number", "a phone number is required; include the country code, as in +1 555 010 0199")
 	}
 	digits, international := strings.CutPrefix(text, "+")
 	if !international {
@@ -99,15 +99,15 @@ func ParsePhone(input string) (string, error) {
 	}
 	switch {
 	case strings.Trim(digits, "0123456789") != "":
-		return "", Errorf(KindInvalid, "number", "a telephone number has digits only, and a + before the country code; leave out letters and extensions")
+		return "", Errorf(KindInvalid, "number", "a phone number must contain digits only, with a + before the country code; remove letters and extensions")
 	case !international:
-		return "", Errorf(KindInvalid, "number", "the country code is missing: begin with + and the code of the country, such as +1 555 010 0199")
+		return "", Errorf(KindInvalid, "number", "the country code is missing; start with + and the country code, as in +1 555 010 0199")
 	case strings.HasPrefix(digits, "0"):
-		return "", Errorf(KindInvalid, "number", "no country code begins with 0: after the + comes the code of the country, such as +1 555 010 0199")
+		return "", Errorf(KindInvalid, "number", "the country code is invalid because it begins with 0; start with + and the country code, as in +1 555 010 0199")
 	case len(digits) < minPhoneDigits:
-		return "", Errorf(KindInvalid, "number", "this is too short for a telephone number with country code and area code")
+		return "", Errorf(KindInvalid, "number", "the phone number is too short; include the country code and area code")
 	case len(digits) > maxPhoneDigits:
-		return "", Errorf(KindInvalid, "number", "a telephone number has at most 15 digits, the country code's among them")
+		return "", Errorf(KindInvalid, "number", "a phone number must have at most 15 digits, including the country code")
 	}
 	return "+" + digits, nil
 }

@@ -38,14 +38,14 @@ func TestParsePhone(t *testing.T) {
 		if err != nil {
 			got = err.Error()
 			if digits := strings.Trim(input, " +"); len(digits) > 3 && strings.Contains(got, digits) {
-				t.Errorf("%q: the refusal repeats the number: %s", input, got)
+				t.Errorf("%q: the error contains the number: %s", input, got)
 			}
 		}
 		if got != want && (err == nil || !strings.Contains(got, want)) {
 			t.Errorf("%.40q: %s, want %s", input, got, want)
 		}
 		if IsPhone(got) != (err == nil) {
-			t.Errorf("%q: the ledger judges otherwise", got)
+			t.Errorf("%q: IsPhone disagrees with ParsePhone", got)
 		}
 	}
 }
@@ -55,10 +55,10 @@ func FuzzParsePhone(f *testing.F) {
 	f.Fuzz(func(t *testing.T, input string) {
 		number, err := ParsePhone(input)
 		if err == nil && !IsPhone(number) {
-			t.Errorf("%q is read as %q", input, number)
+			t.Errorf("%q is parsed as %q", input, number)
 		}
 		if reparsed, err := ParsePhone(number); IsPhone(number) && (err != nil || reparsed != number) {
-			t.Errorf("%q is read as %q, %v", number, reparsed, err)
+			t.Errorf("%q is parsed as %q, %v", number, reparsed, err)
 		}
 	})
 }
@@ -100,19 +100,19 @@ func TestPhoneNumberOf(t *testing.T) {
 		verified    bool
 		unconfirmed string
 	}{
-		"provided":                            {SourceSCIM, PhonePolicy{}, "", nil, provided, false, provided},
-		"provided, must be confirmed":         {SourceSCIM, mustConfirm, "", nil, provided, false, provided},
-		"provided and confirmed":              {SourceSCIM, mustConfirm, "", both, provided, true, ""},
-		"own":                                 {SourceSCIM, mayChange, own, nil, own, false, own},
-		"own and confirmed":                   {SourceSCIM, mayChange, own, onlyOwn, own, true, ""},
-		"own, must be confirmed":              {SourceSCIM, mustConfirm, own, nil, provided, false, own},
-		"own, must be, the provided one is":   {SourceSCIM, mustConfirm, own, []string{provided}, provided, true, own},
-		"own, must be and is":                 {SourceSCIM, mustConfirm, own, onlyOwn, own, true, ""},
-		"own, but no longer allowed":          {SourceSCIM, PhonePolicy{MustConfirm: true}, own, both, provided, true, ""},
-		"of somebody invited":                 {SourceInvited, PhonePolicy{}, own, nil, own, false, own},
-		"of somebody invited, policy or not":  {SourceInvited, PhonePolicy{MustConfirm: true}, own, nil, own, false, own},
-		"of somebody who came by signing in":  {SourceJIT, PhonePolicy{}, own, onlyOwn, own, true, ""},
-		"of somebody taken from the provider": {SourceInvited, PhonePolicy{}, "", nil, provided, false, provided},
+		"provided":                             {SourceSCIM, PhonePolicy{}, "", nil, provided, false, provided},
+		"provided, must be confirmed":          {SourceSCIM, mustConfirm, "", nil, provided, false, provided},
+		"provided and confirmed":               {SourceSCIM, mustConfirm, "", both, provided, true, ""},
+		"own":                                  {SourceSCIM, mayChange, own, nil, own, false, own},
+		"own and confirmed":                    {SourceSCIM, mayChange, own, onlyOwn, own, true, ""},
+		"own, must be confirmed":               {SourceSCIM, mustConfirm, own, nil, provided, false, own},
+		"own, only the provided one confirmed": {SourceSCIM, mustConfirm, own, []string{provided}, provided, true, own},
+		"own, confirmed as required":           {SourceSCIM, mustConfirm, own, onlyOwn, own, true, ""},
+		"own, but no longer allowed":           {SourceSCIM, PhonePolicy{MustConfirm: true}, own, both, provided, true, ""},
+		"invited user":                         {SourceInvited, PhonePolicy{}, own, nil, own, false, own},
+		"invited user ignores the policy":      {SourceInvited, PhonePolicy{MustConfirm: true}, own, nil, own, false, own},
+		"just-in-time user":                    {SourceJIT, PhonePolicy{}, own, onlyOwn, own, true, ""},
+		"user detached from the IdP":           {SourceInvited, PhonePolicy{}, "", nil, provided, false, provided},
 	} {
 		user := &User{Source: test.source, Attributes: Pack(`{"phoneNumbers":[{"value":"` + provided + `"}]}`)}
 		n := PhoneNumberOf(user, &Phone{Own: test.own, Confirmed: test.confirmed}, test.policy)
@@ -121,7 +121,7 @@ func TestPhoneNumberOf(t *testing.T) {
 		}
 	}
 	if n := PhoneNumberOf(&User{Source: SourceSCIM}, new(Phone), mustConfirm); n.Number != "" || n.Confirmed || n.NumberToConfirm() != "" {
-		t.Errorf("without any: %+v", n)
+		t.Errorf("without a phone number: %+v", n)
 	}
 }
 

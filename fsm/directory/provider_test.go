@@ -22,21 +22,21 @@ func TestProviderDocument_ShouldTouch(t *testing.T) {
 	} {
 		cached := directory.ProviderCopy{Text: "{}", Fetched: 1000, TTL: c.ttl}
 		if c.document.ShouldTouch(&cached, cached.Fetched+c.interval-1) || !c.document.ShouldTouch(&cached, cached.Fetched+c.interval) {
-			t.Errorf("document %d that lives %d is not noted after %d", c.document, c.ttl, c.interval)
+			t.Errorf("document %d with TTL %d: want the first touch after %d", c.document, c.ttl, c.interval)
 		}
 	}
 	if directory.ProviderKeys.ShouldTouch(new(directory.ProviderCopy), 1<<60) {
-		t.Error("nothing is confirmed")
+		t.Error("ShouldTouch is true for an empty copy")
 	}
 }
 
 func TestProvider_copiesHashesAndMoves(t *testing.T) {
 	p := &directory.Provider{Metadata: directory.ProviderCopy{Text: "m"}, Keys: directory.ProviderCopy{Text: "k"}}
 	if p.CachedCopy(directory.ProviderMetadata).Text != "m" || p.CachedCopy(directory.ProviderKeys).Text != "k" || p.CachedCopy(0) != nil || p.CachedCopy(3) != nil {
-		t.Error("a document is in another's place")
+		t.Error("CachedCopy returned the wrong document")
 	}
 	if p.Metadata.Hash() == p.Keys.Hash() || p.Metadata.Hash() == (directory.Hash{}) || new(directory.ProviderCopy).Hash() != (directory.Hash{}) {
-		t.Error("a hash does not name its text")
+		t.Error("Hash must differ between documents, and be zero only for an empty copy")
 	}
 	for name, m := range map[string]directory.ProviderMove{
 		"no endpoint":   {From: "a", To: "b"},
@@ -44,10 +44,10 @@ func TestProvider_copiesHashesAndMoves(t *testing.T) {
 		"long host":     {Endpoint: "jwks_uri", To: strings.Repeat("x", directory.MaxProviderHost+1)},
 	} {
 		if m.Valid() {
-			t.Errorf("%s fits", name)
+			t.Errorf("%s: Valid = true, want false", name)
 		}
 	}
 	if m := (directory.ProviderMove{Endpoint: "jwks_uri", From: "idp.example"}); !m.Valid() {
-		t.Error("an endpoint that is named no longer does not fit")
+		t.Error("a removed endpoint is not valid")
 	}
 }

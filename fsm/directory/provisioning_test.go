@@ -39,10 +39,10 @@ func TestProvisioning_namesAndNumbersAreStable(t *testing.T) {
 		}
 	}
 	if directory.ProvisioningState(4).Valid() || directory.ProvisioningState(4).String() != "unknown" {
-		t.Error("state 4 has a meaning")
+		t.Error("state 4 is valid, want unknown")
 	}
 	if directory.DeletePolicy(2).Valid() || directory.DeletePolicy(2).String() != "unknown" {
-		t.Error("policy 2 has a meaning")
+		t.Error("policy 2 is valid, want unknown")
 	}
 	for _, name := range []string{"", "Active", "on"} {
 		_, err := directory.ParseProvisioningState(name)

@@ -60,13 +60,13 @@ const MaxRoles = 200
 func (r *Role) Validate() error {
 	switch {
 	case r.ID.Rank() > 0:
-		return Errorf(KindInvalid, "id", "role %q is there in every organization", r.ID)
+		return Errorf(KindInvalid, "id", "role %q is built in; choose a different ID", r.ID)
 	case !isDNSLabel(string(r.ID)):
-		return Errorf(KindInvalid, "id", "the id of a role must be 1 to %d lower-case letters, digits or inner hyphens", maxSlugLength)
+		return Errorf(KindInvalid, "id", "a role ID must be 1 to %d lowercase letters, digits or hyphens, and must not start or end with a hyphen", maxSlugLength)
 	case r.Name == "" || len(r.Name) > maxNameLength:
-		return Errorf(KindInvalid, "name", "%s must have 1 to %d characters", "name", maxNameLength)
+		return Errorf(KindInvalid, "name", "%s must be 1 to %d characters long", "name", maxNameLength)
 	case len(r.Description) > MaxDescription:
-		return Errorf(KindInvalid, "description", "%s must have at most %d characters", "description", MaxDescription)
+		return Errorf(KindInvalid, "description", "%s must be at most %d characters", "description", MaxDescription)
 	}
 	return nil
 }

@@ -27,13 +27,13 @@ func (s *Schema) Validate() error {
 		return Errorf(KindInvalid, "id", "id must be a URN of at most %d characters", maxURNLength)
 	}
 	if isStandardURN(s.URN) {
-		return Errorf(KindInvalid, "id", "%s belongs to the SCIM standard", s.URN)
+		return Errorf(KindInvalid, "id", "%s is reserved by the SCIM standard", s.URN)
 	}
 	if !IsExtensible(s.Resource) {
 		return Errorf(KindInvalid, "resource", "resource must be User or Group")
 	}
 	if len(s.Document) > MaxSchemaDocument {
-		return Errorf(KindTooLarge, "", "a schema has at most %d bytes", MaxSchemaDocument)
+		return Errorf(KindTooLarge, "", "a schema must be at most %d bytes", MaxSchemaDocument)
 	}
 	return nil
 }

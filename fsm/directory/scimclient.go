@@ -29,7 +29,7 @@ type SCIMClient struct {
 // Validate validates the client's name and redirect URIs.
 func (c *SCIMClient) Validate() error {
 	if c.Name == "" || len(c.Name) > maxNameLength {
-		return Errorf(KindInvalid, "name", "%s must have 1 to %d characters", "name", maxNameLength)
+		return Errorf(KindInvalid, "name", "%s must be 1 to %d characters long", "name", maxNameLength)
 	}
 	return validateRedirects("redirect_uris", c.RedirectURIs, validateRedirect)
 }
@@ -37,7 +37,7 @@ func (c *SCIMClient) Validate() error {
 // validateRedirects checks that there are at most MaxRedirectURIs URIs, and that each is unique and passes validate.
 func validateRedirects(field string, uris []string, validate func(field, uri string) error) error {
 	if len(uris) > MaxRedirectURIs {
-		return Errorf(KindTooLarge, field, "at most %d addresses", MaxRedirectURIs)
+		return Errorf(KindTooLarge, field, "at most %d URIs are allowed", MaxRedirectURIs)
 	}
 	seen := make(map[string]bool, len(uris))
 	for _, uri := range uris {
@@ -70,10 +70,10 @@ func validateRedirect(field, uri string) error {
 		return Errorf(KindInvalid, field, "a redirect URI must be an absolute https URL of at most %d characters", maxRedirectLength)
 	}
 	if parsed.User != nil || parsed.Fragment != "" || uri[len(uri)-1] == '#' {
-		return Errorf(KindInvalid, field, "redirect URI %q must have no user and no fragment", uri)
+		return Errorf(KindInvalid, field, "redirect URI %q must not contain a user name or fragment", uri)
 	}
 	if parsed.Scheme != "https" && (parsed.Scheme != "http" || !isLoopback(parsed.Hostname())) {
-		return Errorf(KindInvalid, field, "redirect URI %q must be https, or http on loopback", uri)
+		return Errorf(KindInvalid, field, "redirect URI %q must use https, or http on a loopback address", uri)
 	}
 	return nil
 }

@@ -65,10 +65,10 @@ func TestToken_CanAuthenticate(t *testing.T) {
 	} {
 		token := directory.Token{Kind: kind, Expires: 100}
 		if token.CanAuthenticate(99) != want || token.CanAuthenticate(100) || !kind.Valid() {
-			t.Errorf("a token of kind %d opens: %v in its life, %v after it", kind, token.CanAuthenticate(99), token.CanAuthenticate(100))
+			t.Errorf("token of kind %d: CanAuthenticate = %v before expiry, %v after", kind, token.CanAuthenticate(99), token.CanAuthenticate(100))
 		}
 	}
 	if directory.TokenKind(3).Valid() {
-		t.Error("token kind 3 has a meaning")
+		t.Error("token kind 3 is valid, want unknown")
 	}
 }

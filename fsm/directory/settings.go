@@ -51,12 +51,12 @@ const (
 // Validate returns an error for the first invalid setting.
 func (s *Settings) Validate() error {
 	if len(s.Plans) > MaxPlans {
-		return Errorf(KindTooLarge, "plans", "at most %d plans", MaxPlans)
+		return Errorf(KindTooLarge, "plans", "at most %d plans are allowed", MaxPlans)
 	}
 	seen := make(map[string]bool, len(s.Plans))
 	for _, plan := range s.Plans {
 		if plan.Name == "" || len(plan.Name) > maxPlanLength {
-			return Errorf(KindInvalid, "plans", "the name of a plan must have 1 to %d characters", maxPlanLength)
+			return Errorf(KindInvalid, "plans", "a plan name must be 1 to %d characters long", maxPlanLength)
 		}
 		if seen[plan.Name] {
 			return Errorf(KindInvalid, "plans", "plan %q is listed twice", plan.Name)
@@ -70,10 +70,10 @@ func (s *Settings) Validate() error {
 		return Errorf(KindInvalid, "new_scim", "new_scim must be off, requested, approved or active")
 	}
 	if len(s.ProviderPorts) > MaxProviderPorts {
-		return Errorf(KindTooLarge, "provider_ports", "at most %d provider_ports", MaxProviderPorts)
+		return Errorf(KindTooLarge, "provider_ports", "provider_ports can have at most %d entries", MaxProviderPorts)
 	}
 	if slices.Contains(s.ProviderPorts, 0) {
-		return Errorf(KindInvalid, "provider_ports", "a port is a number from 1 to 65535")
+		return Errorf(KindInvalid, "provider_ports", "a port must be between 1 and 65535")
 	}
 	if s.RequestRate > maxRequestRate {
 		return Errorf(KindInvalid, "request_rate", "%s must be at most %d", "request_rate", maxRequestRate)

@@ -16,12 +16,12 @@ func TestSettings_Allows(t *testing.T) {
 		plan     string
 		want     directory.Plan
 	}{
-		"no plans, none named":  {directory.Settings{}, "", directory.Plan{SignIn: true, SCIM: true}},
-		"no plans, one named":   {directory.Settings{}, "gold", directory.Plan{Name: "gold", SignIn: true, SCIM: true}},
-		"named":                 {directory.Settings{SettingsFields: directory.SettingsFields{Plans: []directory.Plan{basic, full}, DefaultPlan: "basic"}}, "full", full},
-		"default":               {directory.Settings{SettingsFields: directory.SettingsFields{Plans: []directory.Plan{basic, full}, DefaultPlan: "basic"}}, "", basic},
-		"unknown":               {directory.Settings{SettingsFields: directory.SettingsFields{Plans: []directory.Plan{basic, full}, DefaultPlan: "full"}}, "gold", directory.Plan{Name: "gold"}},
-		"none named, no choice": {directory.Settings{SettingsFields: directory.SettingsFields{Plans: []directory.Plan{basic, full}}}, "", directory.Plan{}},
+		"no plans, none named":   {directory.Settings{}, "", directory.Plan{SignIn: true, SCIM: true}},
+		"no plans, one named":    {directory.Settings{}, "gold", directory.Plan{Name: "gold", SignIn: true, SCIM: true}},
+		"named":                  {directory.Settings{SettingsFields: directory.SettingsFields{Plans: []directory.Plan{basic, full}, DefaultPlan: "basic"}}, "full", full},
+		"default":                {directory.Settings{SettingsFields: directory.SettingsFields{Plans: []directory.Plan{basic, full}, DefaultPlan: "basic"}}, "", basic},
+		"unknown":                {directory.Settings{SettingsFields: directory.SettingsFields{Plans: []directory.Plan{basic, full}, DefaultPlan: "full"}}, "gold", directory.Plan{Name: "gold"}},
+		"none named, no default": {directory.Settings{SettingsFields: directory.SettingsFields{Plans: []directory.Plan{basic, full}}}, "", directory.Plan{}},
 	} {
 		if got := c.settings.Allows(c.plan); got != c.want {
 			t.Errorf("%s: %+v, want %+v", name, got, c.want)

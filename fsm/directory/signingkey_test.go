@@ -17,18 +17,18 @@ func TestSigningKeys_activeAndPublishedKeys(t *testing.T) {
 		signer    string
 		published string
 	}{
-		"none":                    {nil, first, "", ""},
-		"the first signs at once": {keys[:1], first, "1", "1"},
-		"alone for ever":          {keys[:1], first + 1000*oneDay, "1", "1"},
-		"the second is made":      {keys[:2], second, "1", "12"},
-		"just before it signs":    {keys[:2], second + hour - 1, "1", "12"},
-		"it signs":                {keys[:2], second + hour, "2", "12"},
-		"a day later":             {keys[:2], second + hour + oneDay - 1, "2", "12"},
-		"the first is done":       {keys[:2], second + hour + oneDay, "2", "2"},
-		"two in a short time":     {keys, third + hour - 1, "2", "123"},
-		"the third signs":         {keys, third + hour, "3", "123"},
-		"the second is done, too": {keys, third + hour + oneDay, "3", "3"},
-		"a clock before all":      {keys, 0, "1", "123"},
+		"none":                         {nil, first, "", ""},
+		"first key signs immediately":  {keys[:1], first, "1", "1"},
+		"single key never expires":     {keys[:1], first + 1000*oneDay, "1", "1"},
+		"second key is created":        {keys[:2], second, "1", "12"},
+		"just before second key signs": {keys[:2], second + hour - 1, "1", "12"},
+		"second key signs":             {keys[:2], second + hour, "2", "12"},
+		"a day later":                  {keys[:2], second + hour + oneDay - 1, "2", "12"},
+		"first key is retired":         {keys[:2], second + hour + oneDay, "2", "2"},
+		"two keys in quick succession": {keys, third + hour - 1, "2", "123"},
+		"third key signs":              {keys, third + hour, "3", "123"},
+		"second key is retired":        {keys, third + hour + oneDay, "3", "3"},
+		"time before all keys":         {keys, 0, "1", "123"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			signer, ok := directory.ActiveSigningKey(c.keys, c.now)
@@ -45,7 +45,7 @@ func TestSigningKeys_activeAndPublishedKeys(t *testing.T) {
 		})
 	}
 	if directory.KeyUse("").Valid() || directory.KeyUse("other").Valid() || !directory.KeyCertificate.Valid() {
-		t.Error("a use is judged wrongly")
+		t.Error("KeyUse.Valid returned a wrong result")
 	}
 }
 
@@ -68,7 +68,7 @@ func TestSigningKeys_arePublishedBeforeAndAfterUse(t *testing.T) {
 			}
 		}
 		if signer != keys[0] && now < signer.Created+hour {
-			t.Fatalf("hour %d: the key signs before it is known", now/hour)
+			t.Fatalf("hour %d: the key signs less than an hour after it was published", now/hour)
 		}
 	}
 }
@@ -82,11 +82,11 @@ func TestCertificateKeysFor(t *testing.T) {
 		created, expires, now directory.Time
 		want                  string
 	}{
-		"made before the newest":  {newest - 1, 0, newest, "12"},
-		"made with it":            {newest, 0, newest, "21"},
-		"the older's end":         {older, older + directory.CertificateLifetime + oneDay, newest, "12"},
-		"the newest's end":        {older, newest + directory.CertificateLifetime - oneDay, newest, "21"},
-		"the older one has ended": {older, 0, older + directory.CertificateLifetime, "2"},
+		"created before the newest key": {newest - 1, 0, newest, "12"},
+		"created with the newest key":   {newest, 0, newest, "21"},
+		"expiry of the older key":       {older, older + directory.CertificateLifetime + oneDay, newest, "12"},
+		"expiry of the newest key":      {older, newest + directory.CertificateLifetime - oneDay, newest, "21"},
+		"older key has expired":         {older, 0, older + directory.CertificateLifetime, "2"},
 	} {
 		connection := &directory.Connection{Created: c.created, SecretExpires: c.expires}
 		got := ""
@@ -98,7 +98,7 @@ func TestCertificateKeysFor(t *testing.T) {
 		}
 	}
 	if directory.CertificateKeysFor(new(directory.Connection), nil, 0) != nil {
-		t.Error("a key out of none")
+		t.Error("got a key from an empty list")
 	}
 }
 
@@ -114,15 +114,15 @@ func TestCertificateKeys_overlapForHalfAYear(t *testing.T) {
 			t.Fatalf("day %d: %d keys", now/oneDay, len(certified))
 		}
 		if newest := certified[0]; len(keys) > 1 && now < newest.Created+179*oneDay && len(certified) != 2 {
-			t.Fatalf("day %d: the certificate before is given up %d days after the new one", now/oneDay, (now-newest.Created)/oneDay)
+			t.Fatalf("day %d: the previous certificate was dropped %d days after the new one was created", now/oneDay, (now-newest.Created)/oneDay)
 		}
 		for _, key := range certified {
 			if now >= key.Created+directory.CertificateLifetime {
-				t.Fatalf("day %d: a certificate that has ended", now/oneDay)
+				t.Fatalf("day %d: got an expired certificate", now/oneDay)
 			}
 		}
 	}
 	if directory.CertificateKeys(keys[:1], directory.CertificateLifetime) != nil {
-		t.Error("a certificate that has ended counts")
+		t.Error("got an expired certificate")
 	}
 }

@@ -12,7 +12,7 @@ func TestContainsSpelling(t *testing.T) {
 		{"Nguyễn Thị Ánh", "nguyen thi anh", true}, {"Muller", "müller", false}, {"Jürgen", "jurgens", false}, {"李小龍", "小龍", true}, {"Ann", "", true},
 	} {
 		if got := ContainsSpelling(Fold(c.text), Fold(c.part)); got != c.want {
-			t.Errorf("%q is like %q: %v", c.text, c.part, got)
+			t.Errorf("ContainsSpelling(%q, %q) = %v", c.text, c.part, got)
 		}
 	}
 }

@@ -31,7 +31,7 @@ const MaxTeams = 10_000
 // Validate validates the team's name.
 func (t *Team) Validate() error {
 	if strings.TrimSpace(t.Name) == "" || len(t.Name) > maxNameLength {
-		return Errorf(KindInvalid, "name", "%s must have 1 to %d characters", "name", maxNameLength)
+		return Errorf(KindInvalid, "name", "%s must be 1 to %d characters long", "name", maxNameLength)
 	}
 	return nil
 }

@@ -6,7 +6,7 @@ import "testing"
 func TestAutomaticTeam(t *testing.T) {
 	team := AutomaticTeam("org", "group")
 	if want := TeamID("8b5a3e4112d0c4603f603ba64435e654"); team != want {
-		t.Errorf("the id is %q, want %q", team, want)
+		t.Errorf("ID = %q, want %q", team, want)
 	}
 	for name, other := range map[string]TeamID{
 		"another organization": AutomaticTeam("org2", "group"),
@@ -14,7 +14,7 @@ func TestAutomaticTeam(t *testing.T) {
 		"shifted":              AutomaticTeam("orggroup", ""),
 	} {
 		if other == team {
-			t.Errorf("%s has the same id", name)
+			t.Errorf("%s has the same ID", name)
 		}
 	}
 }

@@ -8,10 +8,10 @@ func ValidateText(field, text string) error {
 	for _, r := range text {
 		if r == utf8.RuneError { // invalid UTF-8, an unpaired surrogate, or a U+FFFD that other software substituted for one
 			return Errorf(KindInvalid, field,
-				"%s contains a character that was lost in copying (U+FFFD)", field)
+				"%s contains a corrupted character (U+FFFD); enter the value again", field)
 		}
 		if r < ' ' || r >= 0x7f && r < 0xa0 || r == '\u2028' || r == '\u2029' {
-			return Errorf(KindInvalid, field, "%s must not hold control characters", field)
+			return Errorf(KindInvalid, field, "%s must not contain control characters", field)
 		}
 	}
 	return nil

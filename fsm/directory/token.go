@@ -56,7 +56,7 @@ func (t *Token) CanAuthenticate(now Time) bool { return t.Kind != TokenRefresh &
 // ValidateTokenName checks that name is 1 to 200 bytes long.
 func ValidateTokenName(name string) error {
 	if name == "" || len(name) > maxNameLength {
-		return Errorf(KindInvalid, "name", "%s must have 1 to %d characters", "name", maxNameLength)
+		return Errorf(KindInvalid, "name", "%s must be 1 to %d characters long", "name", maxNameLength)
 	}
 	return nil
 }

@@ -94,15 +94,15 @@ func (w *Webhook) Wants(eventType string) bool {
 func (w *Webhook) Validate() error {
 	switch {
 	case w.Name == "" || len(w.Name) > maxNameLength:
-		return Errorf(KindInvalid, "name", "%s must have 1 to %d characters", "name", maxNameLength)
+		return Errorf(KindInvalid, "name", "%s must be 1 to %d characters long", "name", maxNameLength)
 	case !strings.HasPrefix(w.URL, "https://") && !strings.HasPrefix(w.URL, "http://") || len(w.URL) > maxWebhookURL:
-		return Errorf(KindInvalid, "url", "the address must begin with https and have at most %d characters", maxWebhookURL)
+		return Errorf(KindInvalid, "url", "the URL must start with https and be at most %d characters", maxWebhookURL)
 	case len(w.Types) > maxWebhookTypes:
-		return Errorf(KindTooLarge, "types", "at most %d types", maxWebhookTypes)
+		return Errorf(KindTooLarge, "types", "at most %d event types are allowed", maxWebhookTypes)
 	}
 	for _, t := range w.Types {
 		if !isLogType(t) && !slices.ContainsFunc(eventNames[1:], func(name string) bool { return name == t || strings.HasSuffix(t, ".") && strings.HasPrefix(name, t) }) {
-			return Errorf(KindInvalid, "types", "there are no events of type %q", Truncate(t, maxNameLength))
+			return Errorf(KindInvalid, "types", "unknown event type %q", Truncate(t, maxNameLength))
 		}
 	}
 	return nil

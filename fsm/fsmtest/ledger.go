@@ -25,8 +25,8 @@ const (
 
 // Underlying causes of KindUnavailable errors. Services never expose them to callers.
 var (
-	errUnavailable = errors.New("the test cut the ledger off")
-	errLevel       = errors.New("the test wrote what the ledger's level does not know")
+	errUnavailable = errors.New("the test made the ledger unavailable")
+	errLevel       = errors.New("the command requires a higher level than the ledger has")
 )
 
 // Ledger is a single-node region without a Raft log. It implements command.Proposer and state.Viewer, and is safe for

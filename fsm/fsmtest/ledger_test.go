@@ -48,16 +48,16 @@ func TestLedger_appliesCommandsAtClockTime(t *testing.T) {
 		t.Fatalf("%+v, %v", result, err)
 	}
 	if result.Created != directory.Time(noon.Add(time.Minute).UnixMicro()) {
-		t.Errorf("made at %d", result.Created)
+		t.Errorf("created at %d", result.Created)
 	}
 	_, err = l.Propose(t.Context(), command.Command{Organization: acme, Payload: newCreateOrganization("acme")})
 	if directory.KindOf(err) != directory.KindConflict {
-		t.Errorf("made twice: %v", err)
+		t.Errorf("creating a duplicate: %v", err)
 	}
 	canceled, cancel := context.WithCancel(t.Context())
 	cancel()
 	if _, err := l.View(canceled, state.AtLeast(result.Seq+10)); directory.KindOf(err) != directory.KindUnavailable {
-		t.Errorf("a view of the future: %v", err)
+		t.Errorf("view at a future seq: %v", err)
 	}
 }
 
@@ -87,16 +87,16 @@ func TestLedger_hooksInjectErrors(t *testing.T) {
 	fail := func(command.Command) error { return injected }
 	l.BeforeApply(fail)
 	if _, err := l.Propose(t.Context(), c); !errors.Is(err, injected) || acmeExists(t, l, 0) {
-		t.Errorf("stopped before: %v", err)
+		t.Errorf("with a BeforeApply error: %v", err)
 	}
 	l.BeforeApply(nil)
 	l.AfterApply(fail)
 	if _, err := l.Propose(t.Context(), c); !errors.Is(err, injected) || !acmeExists(t, l, 0) {
-		t.Errorf("lost after: %v", err)
+		t.Errorf("with an AfterApply error: %v", err)
 	}
 	l.AfterApply(nil)
 	if result, err := l.Propose(t.Context(), c); err != nil || result.Seq == 0 {
-		t.Errorf("asked again: %+v, %v", result, err)
+		t.Errorf("retry: %+v, %v", result, err)
 	}
 }
 

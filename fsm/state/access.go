@@ -18,7 +18,7 @@ var (
 		indexes: []*index[*directory.Team]{teamsByName},
 		version: func(t *directory.Team) uint64 { return t.Version },
 
-		nothingToErase: "It has the names of teams.",
+		nothingToErase: "It contains only team names.",
 	})
 	teamsByName = &index[*directory.Team]{less: func(a, b *directory.Team) bool {
 		return a.NameKey < b.NameKey || a.NameKey == b.NameKey && a.ID < b.ID
@@ -161,22 +161,22 @@ func (c *checker) checkAccess(v *View, o *Organization) {
 	c.checkGrants(v, o)
 	settings := o.access.rules.Settings()
 	for _, mapping := range slices.Concat(settings.Auto.Roles, settings.Manual.Roles) {
-		c.assert(v.HasRole(mapping.Role), "group %s leads to role %q, which is not there", mapping.Group, mapping.Role)
+		c.assert(v.HasRole(mapping.Role), "group %s is mapped to role %q, which does not exist", mapping.Group, mapping.Role)
 	}
 	for _, mapping := range settings.Manual.Teams {
 		_, stored := o.StoredTeam(mapping.Team)
-		c.assert(stored, "group %s leads to team %s, which is not kept", mapping.Group, mapping.Team)
+		c.assert(stored, "group %s is mapped to team %s, which is not stored", mapping.Group, mapping.Team)
 	}
 	for _, old := range o.access.history {
-		c.assert(old.Version < settings.Version, "access settings of version %d came before those of version %d", old.Version, settings.Version)
+		c.assert(old.Version < settings.Version, "earlier access settings have version %d, which is not older than the current version %d", old.Version, settings.Version)
 	}
-	c.assert(settings.Version <= v.seq && len(o.access.history) <= directory.MaxAccessVersions, "the access settings are of the future, or too many")
+	c.assert(settings.Version <= v.seq && len(o.access.history) <= directory.MaxAccessVersions, "the access settings have a future version or too many earlier versions")
 	groups := 0
 	for group := range o.AllGroups() {
 		if group.Source == directory.SourceSCIM {
 			groups++
 			found, ok := o.GroupByOrigin(group.Origin())
-			c.assert(ok && found == group, "the team of group %s leads to another group or none", group.ID)
+			c.assert(ok && found == group, "group %s cannot be found by the ID of its team", group.ID)
 		}
 	}
 	c.assertCount("groups by team", o.access.groups.Len(), groups+formerGroups.byIndex(o, formerByName).Len())

@@ -76,7 +76,7 @@ func ReadArchive(in io.Reader, id directory.OrganizationID, maxLevel uint64) (*A
 	}
 	o, ok := l.state.Organization(id)
 	if !ok || id == "" || l.state.OrganizationCount() != 1 || l.state.seq > maxArchiveSeq || l.state.level < wire.SeventhLevel {
-		return nil, fmt.Errorf("%w: it is not an archive of organization %s", wire.ErrMalformed, id)
+		return nil, fmt.Errorf("%w: not an archive of organization %s", wire.ErrMalformed, id)
 	}
 	return &Arrival{o, l.state}, nil
 }

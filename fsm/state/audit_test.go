@@ -22,6 +22,6 @@ func TestAppendRegionAudit_deletionsDoNotEvictOtherRows(t *testing.T) {
 		}
 	}
 	if len(remaining) != 2 || remaining[0] != settings.Event {
-		t.Errorf("of all else there is left %q", remaining)
+		t.Errorf("remaining region events = %q, want the settings change and the role change", remaining)
 	}
 }

@@ -20,7 +20,7 @@ func (v *View) Check() error {
 		domains += len(o.record.Domains)
 	}
 	c.assertCount("slugs", v.slugs.Len(), v.organizations.Len())
-	c.assertCount("reference ids", v.referenceIDs.Len(), countIf(v.Organizations(), func(o *Organization) bool { return o.record.ReferenceID != "" }))
+	c.assertCount("reference IDs", v.referenceIDs.Len(), countIf(v.Organizations(), func(o *Organization) bool { return o.record.ReferenceID != "" }))
 	c.assertCount("domains", v.domains.Len(), domains)
 	for t := range tablesIn(slices.Concat(regionParts, lastParts)) {
 		t.check(&c, v, v)
@@ -34,8 +34,8 @@ func (v *View) Check() error {
 	c.checkMessages(v)
 	c.checkSigningKeys(v)
 	c.checkAuditLog(v, &v.audit)
-	c.assert(v.level >= 1, "level is %d", v.level)
-	c.assert(v.settings != nil && v.settings.Version <= v.seq, "the settings are missing or of the future")
+	c.assert(v.level >= 1, "invalid level %d", v.level)
+	c.assert(v.settings != nil && v.settings.Version <= v.seq, "the region settings are missing or have a future version")
 	return c.err
 }
 
@@ -56,26 +56,26 @@ type checker struct {
 
 func (c *checker) assert(ok bool, format string, args ...any) {
 	if !ok && c.err == nil {
-		c.err = fmt.Errorf("ledger does not agree with itself: "+format, args...)
+		c.err = fmt.Errorf("ledger is inconsistent: "+format, args...)
 	}
 }
 
 func (c *checker) assertCount(label string, got, want int) {
-	c.assert(got == want, "%s: %d rows where a scan gives %d", label, got, want)
+	c.assert(got == want, "%s: count is %d, but a scan found %d", label, got, want)
 }
 
 // assertIndexed checks that looking up record in the index t returns that same record.
 func assertIndexed[P any](c *checker, label any, t tree.Of[P], record P) {
 	found, ok := t.Get(record)
-	c.assert(ok && any(found) == any(record), "%v holds another record or none", label)
+	c.assert(ok && any(found) == any(record), "index %v has a missing or stale record", label)
 }
 
 func (c *checker) checkOrganization(v *View, o *Organization) {
 	slug, _ := v.slugs.Get(nameRow{name: o.record.Slug})
-	c.assert(slug.organization == o.record.ID, "slug %q is not that of organization %s", o.record.Slug, o.record.ID)
+	c.assert(slug.organization == o.record.ID, "slug %q does not resolve to organization %s", o.record.Slug, o.record.ID)
 	for _, domain := range o.record.Domains {
 		row, _ := v.domains.Get(nameRow{name: domain})
-		c.assert(row.organization == o.record.ID, "a domain of organization %s leads elsewhere", o.record.ID)
+		c.assert(row.organization == o.record.ID, "a domain of organization %s does not resolve to that organization", o.record.ID)
 	}
 	c.checkUsers(o)
 	c.checkGroups(o)
@@ -104,9 +104,9 @@ func (c *checker) checkOrganization(v *View, o *Organization) {
 	c.checkLosses(v, o)
 	c.checkNameIndexes(o)
 	c.checkFeed(v, o)
-	c.assert(o.schemasVersion <= v.seq, "the schemas of organization %s are of the future", o.record.ID)
+	c.assert(o.schemasVersion <= v.seq, "the schemas of organization %s have a future version", o.record.ID)
 	for schema := range o.Schemas() {
-		c.assert(schema.Version <= o.schemasVersion, "schema %s is newer than all schemas", schema.URN)
+		c.assert(schema.Version <= o.schemasVersion, "schema %s is newer than the organization's schema version", schema.URN)
 	}
 }
 
@@ -121,21 +121,21 @@ func (c *checker) checkUsers(o *Organization) {
 		seen := make(map[string]bool, len(u.Emails))
 		for _, email := range u.Emails {
 			row, ok := o.usersByEmail.Get(emailRow{email, u})
-			c.assert(ok && row.user == u, "e-mail index holds another record of user %s or none", u.ID)
+			c.assert(ok && row.user == u, "the email index has a missing or stale record for user %s", u.ID)
 			seen[email] = true
 		}
 		emails += len(seen)
 		c.checkNumber(o, u.ID, u.Number)
 		_, taken := o.Group(u.ID)
-		c.assert(!taken, "id %s is of a user and of a group", u.ID)
+		c.assert(!taken, "ID %s is used by both a user and a group", u.ID)
 		_, taken = o.GroupByNumber(u.Number)
-		c.assert(!taken, "number %d is of a user and of a group", u.Number)
+		c.assert(!taken, "number %d is used by both a user and a group", u.Number)
 	}
 	err := o.users.Check()
 	c.assert(err == nil, "users %v", err)
 	c.assertCount("users by name", o.usersByName.Len(), o.users.Len())
-	c.assertCount("users by external id", o.usersByExternalID.Len(), externals)
-	c.assertCount("users by e-mail", o.usersByEmail.Len(), emails)
+	c.assertCount("users by external ID", o.usersByExternalID.Len(), externals)
+	c.assertCount("users by email address", o.usersByEmail.Len(), emails)
 }
 
 func (c *checker) checkGroups(o *Organization) {
@@ -151,22 +151,22 @@ func (c *checker) checkGroups(o *Organization) {
 	err := o.groups.Check()
 	c.assert(err == nil, "groups %v", err)
 	c.assertCount("groups by name", o.groupsByName.Len(), o.groups.Len())
-	c.assertCount("groups by external id", o.groupsByExternalID.Len(), externals)
+	c.assertCount("groups by external ID", o.groupsByExternalID.Len(), externals)
 }
 
 func (c *checker) checkNumber(o *Organization, id directory.ResourceID, n directory.Number) {
-	c.assert(n > 0 && n < o.next, "number %d of %s was not given out yet", n, id)
+	c.assert(n > 0 && n < o.next, "number %d of %s has not been allocated", n, id)
 }
 
 func (c *checker) checkMembers(o *Organization) {
 	for p := range o.members.All() {
 		_, hasReverse := o.memberGroups.Get(memberGroup{member: p.member, group: p.group})
-		c.assert(hasReverse, "membership %d in %d has no way back", p.member, p.group)
+		c.assert(hasReverse, "membership of %d in group %d is missing from the reverse index", p.member, p.group)
 		_, groupExists := o.GroupByNumber(p.group)
 		_, isUser := o.UserByNumber(p.member)
 		_, isGroup := o.GroupByNumber(p.member)
-		c.assert(groupExists && (isUser || isGroup), "membership %d in %d is of nobody", p.member, p.group)
+		c.assert(groupExists && (isUser || isGroup), "membership of %d in group %d refers to a missing user or group", p.member, p.group)
 		c.assert(p.group != p.member, "group %d is its own member", p.group)
 	}
-	c.assertCount("containers", o.memberGroups.Len(), o.members.Len())
+	c.assertCount("memberships by member", o.memberGroups.Len(), o.members.Len())
 }

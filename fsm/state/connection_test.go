@@ -90,10 +90,10 @@ func TestConnection_queries(t *testing.T) {
 		"providers after": {fmt.Sprint(mapToStrings(slices.Collect(s.ProvidersAfter("https://idp")), func(p *directory.Provider) string { return p.Issuer })), "[https://unused]"},
 		"connections to": {fmt.Sprint(mapToStrings(slices.Collect(s.ConnectionsTo("https://idp")), func(c *directory.Connection) string { return string(c.ID) }),
 			len(slices.Collect(s.ConnectionsTo("https://id")))), "[connection second] 0"},
-		"applications":     {fmt.Sprint(application.Name, Applications.Count(s), len(slices.Collect(s.Applications()))), "Portal1 1"},
-		"keys":             {fmt.Sprint(mapToStrings(s.SigningKeys(directory.KeyIDToken), kid)), "[b a]"},
-		"assertion keys":   {fmt.Sprint(mapToStrings(s.SigningKeys(directory.KeyClientAssertion), kid)), "[c]"},
-		"keys for nothing": {fmt.Sprint(mapToStrings(s.SigningKeys("id"), kid)), "[]"},
+		"applications":            {fmt.Sprint(application.Name, Applications.Count(s), len(slices.Collect(s.Applications()))), "Portal1 1"},
+		"keys":                    {fmt.Sprint(mapToStrings(s.SigningKeys(directory.KeyIDToken), kid)), "[b a]"},
+		"assertion keys":          {fmt.Sprint(mapToStrings(s.SigningKeys(directory.KeyClientAssertion), kid)), "[c]"},
+		"keys for an unknown use": {fmt.Sprint(mapToStrings(s.SigningKeys("id"), kid)), "[]"},
 	} {
 		if c.got != c.want {
 			t.Errorf("%s: %q, want %q", name, c.got, c.want)
@@ -101,7 +101,7 @@ func TestConnection_queries(t *testing.T) {
 	}
 	s.DropUnusedProviders()
 	if _, ok := s.Provider("https://unused"); ok || Providers.Count(s) != 1 {
-		t.Error("a provider of no connection is still kept, or one of a connection is not")
+		t.Error("DropUnusedProviders kept an unused provider or dropped a used one")
 	}
 }
 
@@ -131,21 +131,21 @@ func TestConnectionFor_selectsConnectionByDomain(t *testing.T) {
 				}
 			}
 			if got += " by" + authoritative; got != want {
-				t.Errorf("%s: %q leads to %s, want %s", name, domain, got, want)
+				t.Errorf("%s: domain %q: got %s, want %s", name, domain, got, want)
 			}
 		}
 	}
 	put("off", 0, false, "a.example", "d.example")
-	check("none is on", map[string]string{"a.example": "nothing by", "": "nothing by"})
+	check("no connection is enabled", map[string]string{"a.example": "nothing by", "": "nothing by"})
 	put("z-first", 1, true, "b.example", "else.example")
 	put("y-second", 2, true, "a.example")
-	check("all are named", map[string]string{
+	check("all connections list domains", map[string]string{
 		"a.example": "y-second by y-second", "b.example": "z-first by z-first", "c.example": "z-first by", "d.example": "z-first by",
 		"else.example": "z-first by", "sub.a.example": "z-first by", "": "z-first by",
 	})
 	put("x-third", 3, true)
 	put("a-fourth", 4, true)
-	check("two name none", map[string]string{
+	check("two connections list no domains", map[string]string{
 		"a.example": "y-second by y-second", "b.example": "z-first by z-first", "c.example": "x-third by a-fourth x-third",
 		"else.example": "z-first by", "": "z-first by",
 	})
@@ -153,25 +153,25 @@ func TestConnectionFor_selectsConnectionByDomain(t *testing.T) {
 
 func TestCheck_detectsInconsistentConnections(t *testing.T) {
 	for name, corrupt := range map[string]func(*State, *Organization){
-		"request of another": func(_ *State, o *Organization) {
+		"request in the wrong organization": func(_ *State, o *Organization) {
 			ConnectionRequests.Put(o, &directory.ConnectionRequest{ID: "x", Connection: "x"})
 		},
-		"request of the future": func(_ *State, o *Organization) {
+		"request with a future version": func(_ *State, o *Organization) {
 			ConnectionRequests.Put(o, &directory.ConnectionRequest{ID: "x", Organization: "acme", Connection: "x", Version: 9})
 		},
-		"request in no state": func(_ *State, o *Organization) {
+		"request with an invalid state": func(_ *State, o *Organization) {
 			ConnectionRequests.Put(o, &directory.ConnectionRequest{ID: "x", Organization: "acme", Connection: "x", State: 99})
 		},
-		"in force for nothing": func(_ *State, o *Organization) {
+		"active request without a connection": func(_ *State, o *Organization) {
 			ConnectionRequests.Put(o, &directory.ConnectionRequest{ID: "x", Organization: "acme", Connection: "x", State: directory.ConnectionRequestActive})
 		},
-		"two in force": func(_ *State, o *Organization) {
+		"two active requests": func(_ *State, o *Organization) {
 			ConnectionRequests.Put(o, &directory.ConnectionRequest{ID: "x", Organization: "acme", Connection: "second", State: directory.ConnectionRequestActive})
 		},
-		"two under way": func(_ *State, o *Organization) {
+		"two pending requests": func(_ *State, o *Organization) {
 			ConnectionRequests.Put(o, &directory.ConnectionRequest{ID: "x", Organization: "acme", Connection: "second"})
 		},
-		"two for a domain": func(s *State, o *Organization) {
+		"two connections for one domain": func(s *State, o *Organization) {
 			s.PutConnection(o, &directory.Connection{ID: "x", Organization: "acme", Domains: []string{"acme.example"}, Enabled: true})
 		},
 		"too many requests": func(_ *State, o *Organization) {
@@ -182,9 +182,9 @@ func TestCheck_detectsInconsistentConnections(t *testing.T) {
 				})
 			}
 		},
-		"domain of another":    func(_ *State, o *Organization) { Domains.Put(o, &directory.Domain{Name: "x.example"}) },
-		"domain of the future": func(_ *State, o *Organization) { Domains.Put(o, &directory.Domain{Organization: "acme", Version: 9}) },
-		"domain of nobody": func(_ *State, o *Organization) {
+		"domain in the wrong organization": func(_ *State, o *Organization) { Domains.Put(o, &directory.Domain{Name: "x.example"}) },
+		"domain with a future version":     func(_ *State, o *Organization) { Domains.Put(o, &directory.Domain{Organization: "acme", Version: 9}) },
+		"verified domain missing from the organization": func(_ *State, o *Organization) {
 			Domains.Put(o, &directory.Domain{Organization: "acme", Name: "x.example", State: directory.DomainVerified})
 		},
 		"too many domains": func(_ *State, o *Organization) {
@@ -192,22 +192,22 @@ func TestCheck_detectsInconsistentConnections(t *testing.T) {
 				Domains.Put(o, &directory.Domain{Organization: "acme", Name: fmt.Sprint(n)})
 			}
 		},
-		"audit of the future":    func(_ *State, o *Organization) { o.AppendAudit(&directory.AuditRow{Seq: 9}) },
-		"provider of the future": func(s *State, _ *Organization) { Providers.Put(s, &directory.Provider{Version: 9}) },
+		"audit row with a future seq":    func(_ *State, o *Organization) { o.AppendAudit(&directory.AuditRow{Seq: 9}) },
+		"provider with a future version": func(s *State, _ *Organization) { Providers.Put(s, &directory.Provider{Version: 9}) },
 		"large provider": func(s *State, _ *Organization) {
 			Providers.Put(s, &directory.Provider{Keys: directory.ProviderCopy{Text: string(make([]byte, 65<<10))}})
 		},
 		"many moves": func(s *State, _ *Organization) {
 			Providers.Put(s, &directory.Provider{Moves: make([]directory.ProviderMove, 11)})
 		},
-		"application of the future": func(s *State, _ *Organization) { Applications.Put(s, &directory.Application{Version: 9}) },
+		"application with a future version": func(s *State, _ *Organization) { Applications.Put(s, &directory.Application{Version: 9}) },
 		"too many applications": func(s *State, _ *Organization) {
 			for n := range directory.MaxApplications {
 				Applications.Put(s, &directory.Application{ID: directory.ApplicationID(fmt.Sprint(n))})
 			}
 		},
-		"key for nothing": func(s *State, _ *Organization) { s.PutSigningKey(&directory.SigningKey{ID: "x"}) },
-		"key twice": func(s *State, _ *Organization) {
+		"signing key without a use": func(s *State, _ *Organization) { s.PutSigningKey(&directory.SigningKey{ID: "x"}) },
+		"duplicate signing key": func(s *State, _ *Organization) {
 			s.PutSigningKey(&directory.SigningKey{ID: "c", Use: directory.KeyIDToken, Created: 900})
 		},
 	} {
@@ -218,7 +218,7 @@ func TestCheck_detectsInconsistentConnections(t *testing.T) {
 		o, _ := s.Write("acme")
 		corrupt(s, o)
 		if s.Publish().Check() == nil {
-			t.Errorf("%s: not found", name)
+			t.Errorf("%s: Check did not detect the inconsistency", name)
 		}
 	}
 }
@@ -272,13 +272,13 @@ func TestSigningKeysAndAuditLog_bounded(t *testing.T) {
 	}
 	keys := s.SigningKeys(directory.KeyIDToken)
 	if len(keys) != directory.MaxSigningKeys || keys[0].ID != "2" || len(s.SigningKeys(directory.KeyClientAssertion)) != 1 {
-		t.Errorf("%d keys from %s on", len(keys), keys[0].ID)
+		t.Errorf("got %d keys, starting at %s", len(keys), keys[0].ID)
 	}
 	for i := range directory.MaxAuditRows + 5 {
 		o.AppendAudit(&directory.AuditRow{Seq: uint64(2 + i)})
 	}
 	rows := slices.Collect(o.Audit())
 	if len(rows) != directory.MaxAuditRows || rows[len(rows)-1].Seq != 7 {
-		t.Errorf("%d audit rows from %d on", len(rows), rows[len(rows)-1].Seq)
+		t.Errorf("got %d audit rows, starting at seq %d", len(rows), rows[len(rows)-1].Seq)
 	}
 }

@@ -9,7 +9,7 @@ func (o customPart[P]) declaresErasure() bool { return o.onErase != nil }
 func TestParts_declareHowTheyEraseAPerson(t *testing.T) {
 	for _, p := range allParts {
 		if !p.(interface{ declaresErasure() bool }).declaresErasure() {
-			t.Errorf("frame %d must declare either how it forgets a person, or why it is impersonal", p.tag())
+			t.Errorf("frame %d must declare either how it erases a person or why it has nothing to erase", p.tag())
 		}
 	}
 }

@@ -22,11 +22,11 @@ func TestRegionEvents_bounded(t *testing.T) {
 	}
 	before := s.Publish()
 	if s.Begin(1); s.events.rows.Len() != trimInterval {
-		t.Error("events are dropped that a node of an older release keeps")
+		t.Error("events were dropped at level 6, but an older release would keep them")
 	}
 	s.level = wire.SeventhLevel
 	s.Begin(2)
 	if count, dropped := s.events.rows.Len(), s.EventsDroppedUpTo(); count != directory.MaxFullFeeds || dropped.Seq != trimInterval-directory.MaxFullFeeds || before.EventsDroppedUpTo().Seq != 0 {
-		t.Errorf("%d are kept, after %+v", count, dropped)
+		t.Errorf("got %d events, dropped up to %+v", count, dropped)
 	}
 }

@@ -65,6 +65,6 @@ func (s *State) putFormerName(o *Organization, user directory.ResourceID, name s
 
 func (c *checker) checkFormerNames(o *Organization) {
 	for former := range formerNames.all(o) {
-		c.assert(o.IDInUse(former.User), "user %s has a former name and does not exist", former.User)
+		c.assert(o.IDInUse(former.User), "user %s has a former name but does not exist", former.User)
 	}
 }

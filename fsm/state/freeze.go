@@ -14,7 +14,7 @@ var Freezes = declareTable(table[*directory.Freeze]{
 	version: func(f *directory.Freeze) uint64 { return f.Seq },
 	expiry:  func(f *directory.Freeze) directory.Time { return f.Expires },
 
-	nothingToErase: "It has the ids of organizations.",
+	nothingToErase: "It contains only organization IDs.",
 })
 
 // Freeze returns the active freeze of an organization.

@@ -132,10 +132,10 @@ func (c *checker) checkGrants(v *View, o *Organization) {
 	deleted := deletedNumbers(o)
 	for grant := range o.AllGrants() {
 		_, stored := o.StoredTeam(grant.Team)
-		c.assert(stored || grant.Override || grant.Team == "", "somebody has a place by hand in team %s, which is not kept", grant.Team)
-		c.assert(grant.Validate() == nil, "user number %d was given what cannot be given", grant.User)
+		c.assert(stored || grant.Override || grant.Team == "", "a manual grant refers to team %s, which is not stored", grant.Team)
+		c.assert(grant.Validate() == nil, "user number %d has an invalid grant", grant.User)
 		_, exists := o.UserByNumber(grant.User)
-		c.assert(exists || deleted[grant.User], "user number %d was given something and is not there", grant.User)
-		c.assert(grant.Team != "" || v.HasRole(grant.Role), "user number %d was given role %q, which is not there", grant.User, grant.Role)
+		c.assert(exists || deleted[grant.User], "user number %d has a grant but does not exist", grant.User)
+		c.assert(grant.Team != "" || v.HasRole(grant.Role), "user number %d is assigned role %q, which does not exist", grant.User, grant.Role)
 	}
 }

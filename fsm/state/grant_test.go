@@ -24,20 +24,20 @@ func addAccessData(s *State, o *Organization) {
 func TestCheck_detectsInconsistentAccess(t *testing.T) {
 	mapping := []directory.GroupTeam{{Group: "group-0", Team: "other", Role: directory.RoleMember}}
 	for name, corrupt := range map[string]func(*State, *Organization){
-		"grant to nobody":  func(s *State, o *Organization) { s.PutGrant(o, &directory.Grant{User: 99, Role: directory.RoleOwner}) },
-		"grant of no role": func(s *State, o *Organization) { s.PutGrant(o, &directory.Grant{User: 1, Role: "gone"}) },
-		"grant in no team": func(s *State, o *Organization) {
+		"grant to a missing user": func(s *State, o *Organization) { s.PutGrant(o, &directory.Grant{User: 99, Role: directory.RoleOwner}) },
+		"grant of a missing role": func(s *State, o *Organization) { s.PutGrant(o, &directory.Grant{User: 1, Role: "gone"}) },
+		"grant in a missing team": func(s *State, o *Organization) {
 			s.PutGrant(o, &directory.Grant{User: 1, Team: "gone", Role: directory.RoleMember})
 		},
-		"grant of no role in team": func(s *State, o *Organization) {
+		"grant of an invalid team role": func(s *State, o *Organization) {
 			s.PutGrant(o, &directory.Grant{User: 1, Team: "team", Role: directory.RoleOwner})
 		},
-		"group by team":          func(_ *State, o *Organization) { clearTree(&o.access.groups) },
-		"settings of the future": func(_ *State, o *Organization) { o.PutAccess(&directory.AccessSettings{Version: 99}) },
-		"group to no team": func(_ *State, o *Organization) {
+		"empty index of groups by team":  func(_ *State, o *Organization) { clearTree(&o.access.groups) },
+		"settings with a future version": func(_ *State, o *Organization) { o.PutAccess(&directory.AccessSettings{Version: 99}) },
+		"group mapped to a missing team": func(_ *State, o *Organization) {
 			o.PutAccess(&directory.AccessSettings{Version: 1, Manual: directory.AccessRules{Teams: mapping}})
 		},
-		"group to no role": func(_ *State, o *Organization) {
+		"group mapped to a missing role": func(_ *State, o *Organization) {
 			o.PutAccess(&directory.AccessSettings{Version: 1, Auto: directory.AccessRules{Roles: []directory.GroupRole{{Group: "group-0", Role: "gone"}}}})
 		},
 	} {
@@ -45,7 +45,7 @@ func TestCheck_detectsInconsistentAccess(t *testing.T) {
 		o, _ := s.Write("acme")
 		corrupt(s, o)
 		if s.Publish().Check() == nil {
-			t.Errorf("%s: not found", name)
+			t.Errorf("%s: Check did not detect the inconsistency", name)
 		}
 	}
 }

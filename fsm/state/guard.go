@@ -64,6 +64,6 @@ func (o *Organization) CountRecentLosses(after directory.Time) (users, deleted i
 func (o *Organization) ResetRecentLosses() { o.losses.guard = newGuard() }
 
 func (c *checker) checkGuard(g *guard) {
-	c.assertCount("people who lost something lately", g.recentByTime.Len(), g.recent.Len())
-	c.assertCount("of them who are gone", g.deletedCount, countIf(g.recent.All(), func(row recentLoss) bool { return row.deleted }))
+	c.assertCount("users with recent losses", g.recentByTime.Len(), g.recent.Len())
+	c.assertCount("deleted users with recent losses", g.deletedCount, countIf(g.recent.All(), func(row recentLoss) bool { return row.deleted }))
 }

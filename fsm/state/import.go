@@ -33,7 +33,7 @@ var (
 		frame: frameSCIMPath, fields: record.SCIMPath,
 		order: func(_, _ *directory.SCIMPath) bool { return false },
 
-		nothingToErase: "It has a setting of the organization.",
+		nothingToErase: "It contains only an organization setting.",
 	})
 )
 
@@ -126,6 +126,6 @@ func (o *Organization) deleteImport(id directory.ResourceID) {
 
 func (c *checker) checkImports(o *Organization) {
 	for imported := range Imports.all(o) {
-		c.assert(o.IDInUse(imported.ID), "%s was imported and is not there", imported.ID)
+		c.assert(o.IDInUse(imported.ID), "imported user or group %s does not exist", imported.ID)
 	}
 }

@@ -66,6 +66,6 @@ func (c *checker) checkInvitations(o *Organization) {
 	for invitation := range Invitations.all(o) {
 		user, exists := o.User(invitation.User)
 		_, deleted := o.DeletedUser(invitation.User)
-		c.assert(exists && user.Source == directory.SourceInvited || deleted, "user %s is invited and is not there", invitation.User)
+		c.assert(exists && user.Source == directory.SourceInvited || deleted, "user %s has an invitation but is missing or not an invited user", invitation.User)
 	}
 }

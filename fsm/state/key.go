@@ -21,7 +21,7 @@ var Keys = declareTable(table[*directory.Key]{
 	hashes:       func(k *directory.Key) []directory.Hash { return []directory.Hash{k.Hash} },
 	organization: func(k *directory.Key) directory.OrganizationID { return k.Organization },
 
-	nothingToErase: "It names people by id.",
+	nothingToErase: "It refers to users only by ID.",
 })
 
 // KeyByHash returns the key with the given hash, regardless of its organization and kind. The caller must check the

@@ -63,7 +63,7 @@ func TestLifecycle_queries(t *testing.T) {
 func TestCheck_detectsInconsistentLifecycleData(t *testing.T) {
 	deletedUser := func(o *Organization) *directory.DeletedUser { found, _ := o.DeletedUser("gone-0"); return found }
 	for name, corrupt := range map[string]func(*State, *Organization){
-		"staged elsewhere": func(s *State, o *Organization) {
+		"staged change in the wrong organization": func(s *State, o *Organization) {
 			StagedChanges.Put(o, &directory.StagedChange{ID: directory.ChangeID{1}, Organization: "other"})
 		},
 		"too many staged changes": func(s *State, o *Organization) {
@@ -71,21 +71,21 @@ func TestCheck_detectsInconsistentLifecycleData(t *testing.T) {
 				StagedChanges.Put(o, &directory.StagedChange{ID: directory.ChangeID{9, byte(n)}, Organization: "acme"})
 			}
 		},
-		"text of the sync log": func(_ *State, o *Organization) { o.sync.payloadBytes++ },
-		"row of the future":    func(_ *State, o *Organization) { o.AppendSync(&directory.SyncRow{Seq: 2}, 1000, 1) },
-		"text of no row":       func(_ *State, o *Organization) { tree.Set(&o.sync.payloads, &syncPayload{seq: 1, ordinal: 9}) },
-		"too much text": func(_ *State, o *Organization) {
+		"sync log payload bytes": func(_ *State, o *Organization) { o.sync.payloadBytes++ },
+		"row with a future seq":  func(_ *State, o *Organization) { o.AppendSync(&directory.SyncRow{Seq: 2}, 1000, 1) },
+		"payload without a row":  func(_ *State, o *Organization) { tree.Set(&o.sync.payloads, &syncPayload{seq: 1, ordinal: 9}) },
+		"payloads too large": func(_ *State, o *Organization) {
 			o.sync.put(&directory.SyncRow{Seq: 1, Ordinal: 2, Document: string(make([]byte, directory.MaxSyncText))})
 		},
-		"uncounted failures":    func(_ *State, o *Organization) { o.sync.counts.Failures = 0 },
-		"deleted user is there": func(_ *State, o *Organization) { o.PutUser(nil, deletedUser(o).User) },
+		"uncounted failures":        func(_ *State, o *Organization) { o.sync.counts.Failures = 0 },
+		"deleted user still exists": func(_ *State, o *Organization) { o.PutUser(nil, deletedUser(o).User) },
 		"number taken": func(_ *State, o *Organization) {
 			o.PutUser(nil, &directory.User{ID: "new", Number: deletedUser(o).User.Number, Source: directory.SourceSCIM})
 		},
 		"deleted in the future": func(s *State, o *Organization) {
 			s.PutDeleted(o, &directory.DeletedUser{Organization: "acme", User: &directory.User{ID: "x", Number: o.NextNumber()}, Seq: 9})
 		},
-		"deleted elsewhere": func(s *State, o *Organization) {
+		"deleted user in the wrong organization": func(s *State, o *Organization) {
 			s.PutDeleted(o, &directory.DeletedUser{Organization: "other", User: &directory.User{ID: "x", Number: o.NextNumber()}, Seq: 1})
 		},
 	} {
@@ -96,7 +96,7 @@ func TestCheck_detectsInconsistentLifecycleData(t *testing.T) {
 		o, _ := s.Write("acme")
 		corrupt(s, o)
 		if s.Publish().Check() == nil {
-			t.Errorf("%s: not found", name)
+			t.Errorf("%s: Check did not detect the inconsistency", name)
 		}
 	}
 }
@@ -159,7 +159,7 @@ func TestSyncLog_bounded(t *testing.T) {
 		if noPayload := row.Operations == "" && row.Document == ""; noPayload && row.Seq%3 != 1 {
 			expectPayload = false
 		} else if !noPayload && !expectPayload {
-			t.Fatalf("row %d has a text and a newer one has not", row.Seq)
+			t.Fatalf("row %d has a payload, but a newer row lost its payload", row.Seq)
 		}
 		payloadBytes += row.TextSize()
 		if row.Name != "name" {
@@ -167,12 +167,12 @@ func TestSyncLog_bounded(t *testing.T) {
 		}
 	}
 	if len(rows) != directory.MaxSyncRows || expectPayload || payloadBytes < directory.MaxSyncText-3000 || payloadBytes > directory.MaxSyncText {
-		t.Errorf("%d rows with %d bytes of text", len(rows), payloadBytes)
+		t.Errorf("got %d rows with %d payload bytes", len(rows), payloadBytes)
 	}
 	o, _ = s.Write("acme")
 	o.AppendSync(&directory.SyncRow{Seq: s.NextSeq(), At: 2900 + directory.SyncLogRetention}, 2900+directory.SyncLogRetention, 1)
 	if got := o.SyncCounts().Rows; got != 100 {
-		t.Errorf("%d rows are younger than the bound, want 100", got)
+		t.Errorf("got %d unexpired rows, want 100", got)
 	}
 }
 
@@ -186,7 +186,7 @@ func TestPutDeleted_bounded(t *testing.T) {
 	}
 	for _, id := range []directory.ResourceID{"gone-0", "gone-1"} {
 		if _, ok := o.DeletedUser(id); ok {
-			t.Errorf("%s is still there", id)
+			t.Errorf("deleted user %s was not erased", id)
 		}
 	}
 	if err := s.Publish().Check(); err != nil || DeletedUsers.Count(o) != directory.MaxDeletedUsers {
@@ -218,17 +218,17 @@ func TestRenamePlan(t *testing.T) {
 		users               []([2]string)
 		renames, collisions string
 	}{
-		"nobody":              {nil, "", ""},
-		"named so already":    {[][2]string{{"a@x", "a@x"}}, "", ""},
-		"without address":     {[][2]string{{"a", ""}}, "", ""},
-		"root stays":          {[][2]string{{"root", "a@x"}}, "", ""},
-		"one":                 {[][2]string{{"a", "a@x"}, {"b", ""}}, "0:a@x ", ""},
-		"two with one":        {[][2]string{{"a", "a@x"}, {"b", "a@x"}}, "0:a@x ", "1:a@x:0 "},
-		"kept by its owner":   {[][2]string{{"a", "b@x"}, {"b@x", "b@x"}}, "", "0:b@x:1 "},
-		"kept without one":    {[][2]string{{"a", "b@x"}, {"b@x", ""}}, "", "0:b@x:1 "},
-		"two trade names":     {[][2]string{{"a@x", "b@x"}, {"b@x", "a@x"}}, "0:b@x 1:a@x ", ""},
-		"chain":               {[][2]string{{"a", "b@x"}, {"b@x", "c@x"}, {"c@x", "d@x"}}, "0:b@x 1:c@x 2:d@x ", ""},
-		"chain that is stuck": {[][2]string{{"a", "b@x"}, {"b@x", "c@x"}, {"c@x", ""}}, "0:b@x ", "1:c@x:2 "},
+		"no users":                                {nil, "", ""},
+		"already renamed":                         {[][2]string{{"a@x", "a@x"}}, "", ""},
+		"without address":                         {[][2]string{{"a", ""}}, "", ""},
+		"root user is not renamed":                {[][2]string{{"root", "a@x"}}, "", ""},
+		"single rename":                           {[][2]string{{"a", "a@x"}, {"b", ""}}, "0:a@x ", ""},
+		"two users with one address":              {[][2]string{{"a", "a@x"}, {"b", "a@x"}}, "0:a@x ", "1:a@x:0 "},
+		"name kept by the user with that address": {[][2]string{{"a", "b@x"}, {"b@x", "b@x"}}, "", "0:b@x:1 "},
+		"name kept by a user without an address":  {[][2]string{{"a", "b@x"}, {"b@x", ""}}, "", "0:b@x:1 "},
+		"two users swap names":                    {[][2]string{{"a@x", "b@x"}, {"b@x", "a@x"}}, "0:b@x 1:a@x ", ""},
+		"chain":                                   {[][2]string{{"a", "b@x"}, {"b@x", "c@x"}, {"c@x", "d@x"}}, "0:b@x 1:c@x 2:d@x ", ""},
+		"blocked chain":                           {[][2]string{{"a", "b@x"}, {"b@x", "c@x"}, {"c@x", ""}}, "0:b@x ", "1:c@x:2 "},
 	} {
 		t.Run(name, func(t *testing.T) {
 			renames, collisions := newOrganizationWithUsers(c.users...).RenamePlan()

@@ -198,12 +198,12 @@ func (c *checker) checkLosses(v *View, o *Organization) {
 		last = row
 	}
 	for loss := range o.Losses() {
-		c.assert(loss.Seq <= v.seq, "loss %d is of the future", loss.Seq)
+		c.assert(loss.Seq <= v.seq, "loss %d has a future seq", loss.Seq)
 		complete := !loss.Partial && !loss.Expired(v.at)
-		c.assert(!complete || loss.People == people[loss.Seq] && loss.Memberships == memberships[loss.Seq], "loss %d has other counts than facts", loss.Seq)
+		c.assert(!complete || loss.People == people[loss.Seq] && loss.Memberships == memberships[loss.Seq], "the counters of loss %d do not match its facts", loss.Seq)
 		delete(people, loss.Seq)
 	}
-	c.assertCount("facts of no loss", len(people), 0)
+	c.assertCount("missing losses that facts refer to", len(people), 0)
 }
 
 func (c *checker) checkLossSteps(o *Organization) {
@@ -215,8 +215,8 @@ func (c *checker) checkLossSteps(o *Organization) {
 	}
 	for step := range o.losses.steps.All() {
 		loss, ok := o.Loss(step.Loss)
-		c.assert(ok && step.Number <= loss.Steps, "step %d is of no loss, or not counted there", step.Number)
-		c.assertCount("people of a step", step.People, people[directory.LossStep{Loss: step.Loss, Number: step.Number}])
+		c.assert(ok && step.Number <= loss.Steps, "step %d belongs to a missing loss, or is not counted by its loss", step.Number)
+		c.assertCount("users in a loss step", step.People, people[directory.LossStep{Loss: step.Loss, Number: step.Number}])
 	}
-	c.assertCount("steps with people", o.losses.steps.Len(), len(people))
+	c.assertCount("loss steps", o.losses.steps.Len(), len(people))
 }

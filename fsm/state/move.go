@@ -24,7 +24,7 @@ var (
 			return m.Modified + directory.ForwardingTTL
 		},
 
-		nothingToErase: "It has names of organizations and clusters.",
+		nothingToErase: "It contains only names of organizations and clusters.",
 	})
 	// ArchiveParts holds uploaded parts of archives until a command creates an organization from them.
 	ArchiveParts = declareTable(table[*directory.ArchivePart]{
@@ -35,7 +35,7 @@ var (
 		expiry:     func(p *directory.ArchivePart) directory.Time { return p.Expires },
 		maxRecords: directory.MaxPendingArchiveParts,
 
-		nothingToErase: "It has parts only of organizations that are not in this cluster, for a week at most.",
+		nothingToErase: "It contains only data of organizations that are not in this cluster, for at most a week.",
 	})
 )
 

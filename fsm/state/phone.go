@@ -53,6 +53,6 @@ func (c *checker) checkPhones(o *Organization) {
 	deleted := deletedNumbers(o)
 	for phone := range phones.all(o) {
 		_, exists := o.UserByNumber(phone.User)
-		c.assert(exists || deleted[phone.User], "user number %d has a telephone number and is not there", phone.User)
+		c.assert(exists || deleted[phone.User], "user number %d has a phone number but does not exist", phone.User)
 	}
 }

@@ -45,14 +45,14 @@ func TestProvisioning_queries(t *testing.T) {
 	schema, _ := o.Schema("urn:acme:a")
 	_, missing := o.Schema("urn:acme:A")
 	for name, c := range map[string]struct{ got, want string }{
-		"bearer tokens":      {fmt.Sprint(tokens(directory.TokenBearer, "")), "[token]"},
-		"access tokens":      {fmt.Sprint(tokens(directory.TokenAccess, "client")), "[access]"},
-		"refresh tokens":     {fmt.Sprint(tokens(directory.TokenRefresh, "client")), "[older refresh]"},
-		"tokens of nobody":   {fmt.Sprint(tokens(directory.TokenRefresh, "clien")), "[]"},
-		"counts":             {fmt.Sprint(o.TokenCount(), SCIMClients.Count(o), o.SchemaCount(), o.SchemasVersion()), "1 1 1 1"},
-		"client":             {fmt.Sprintln(client.Name, client == own), "Okta true\n"},
-		"schema":             {fmt.Sprintln(schema.Document, missing), "{} false\n"},
-		"settings of nobody": {fmt.Sprint(*New(testIdentity).Publish().Settings()), fmt.Sprint(directory.Settings{})},
+		"bearer tokens":               {fmt.Sprint(tokens(directory.TokenBearer, "")), "[token]"},
+		"access tokens":               {fmt.Sprint(tokens(directory.TokenAccess, "client")), "[access]"},
+		"refresh tokens":              {fmt.Sprint(tokens(directory.TokenRefresh, "client")), "[older refresh]"},
+		"tokens of an unknown client": {fmt.Sprint(tokens(directory.TokenRefresh, "clien")), "[]"},
+		"counts":                      {fmt.Sprint(o.TokenCount(), SCIMClients.Count(o), o.SchemaCount(), o.SchemasVersion()), "1 1 1 1"},
+		"client":                      {fmt.Sprintln(client.Name, client == own), "Okta true\n"},
+		"schema":                      {fmt.Sprintln(schema.Document, missing), "{} false\n"},
+		"default settings":            {fmt.Sprint(*New(testIdentity).Publish().Settings()), fmt.Sprint(directory.Settings{})},
 	} {
 		if c.got != c.want {
 			t.Errorf("%s: %q, want %q", name, c.got, c.want)
@@ -62,7 +62,7 @@ func TestProvisioning_queries(t *testing.T) {
 
 func TestCheck_detectsInconsistentProvisioningData(t *testing.T) {
 	for name, corrupt := range map[string]func(*State, *Organization){
-		"token of nobody": func(s *State, o *Organization) {
+		"token of a missing client": func(s *State, o *Organization) {
 			Tokens.Put(o, &directory.Token{ID: "x", Organization: "acme", Kind: directory.TokenAccess, Client: "old"})
 		},
 		"bearer token of a client": func(s *State, o *Organization) {
@@ -76,24 +76,24 @@ func TestCheck_detectsInconsistentProvisioningData(t *testing.T) {
 				})
 			}
 		},
-		"client of another": func(s *State, o *Organization) {
+		"client in the wrong organization": func(s *State, o *Organization) {
 			SCIMClients.Put(o, &directory.SCIMClient{ID: "x", Organization: "other"})
 		},
-		"schema newer than all": func(_ *State, o *Organization) { o.schemasVersion = 0 },
-		"schemas of the future": func(_ *State, o *Organization) { o.schemasVersion = 99 },
+		"schema newer than the organization's schema version": func(_ *State, o *Organization) { o.schemasVersion = 0 },
+		"schemas with a future version":                       func(_ *State, o *Organization) { o.schemasVersion = 99 },
 		"too many schemas": func(_ *State, o *Organization) {
 			for n := range directory.MaxSchemas {
 				o.PutSchema(&directory.Schema{URN: fmt.Sprint("urn:acme:", n)})
 			}
 		},
-		"settings of the future": func(s *State, _ *Organization) { s.PutSettings(&directory.Settings{Version: 99}) },
-		"no settings":            func(s *State, _ *Organization) { s.settings = nil },
+		"settings with a future version": func(s *State, _ *Organization) { s.PutSettings(&directory.Settings{Version: 99}) },
+		"no settings":                    func(s *State, _ *Organization) { s.settings = nil },
 	} {
 		s, _ := newSampleState(t)
 		o, _ := s.Write("acme")
 		corrupt(s, o)
 		if s.Publish().Check() == nil {
-			t.Errorf("%s: not found", name)
+			t.Errorf("%s: Check did not detect the inconsistency", name)
 		}
 	}
 }
@@ -127,7 +127,7 @@ func TestRestore_preservesProvisioningData(t *testing.T) {
 	}
 	restored.Begin(5000)
 	if _, ok := restored.TokenByHash(directory.Hash{4}); ok {
-		t.Error("a restored token outlives its end")
+		t.Error("a restored token was not swept when it expired")
 	}
 	if err := restored.Publish().Check(); err != nil {
 		t.Error(err)

@@ -96,9 +96,9 @@ func eraseReference(t *table[*directory.Reference], e *erasure) {
 
 func (c *checker) checkReferences(v *View, o *Organization) {
 	found, _ := v.OrganizationByReferenceID(o.record.ReferenceID)
-	c.assert(o.record.ReferenceID == "" || found != nil && found.record.ID == o.record.ID, "the reference id of organization %s leads elsewhere", o.record.ID)
+	c.assert(o.record.ReferenceID == "" || found != nil && found.record.ID == o.record.ID, "the reference ID of organization %s does not resolve to that organization", o.record.ID)
 	for r := range references.all(o) {
 		_, deleted := o.DeletedUser(directory.ResourceID(r.ID))
-		c.assert(r.Kind == directory.ReferenceTeam || deleted || o.HasUserOrTeam(r.Kind, r.ID), "user %s has a reference id and is not there", r.ID)
+		c.assert(r.Kind == directory.ReferenceTeam || deleted || o.HasUserOrTeam(r.Kind, r.ID), "user %s has a reference ID but does not exist", r.ID)
 	}
 }

@@ -54,7 +54,7 @@ var knownNodes = declareTable(table[*directory.KnownNode]{
 	frame: frameKnownNode, fields: record.KnownNode,
 	order: func(a, b *directory.KnownNode) bool { return a.Name < b.Name },
 
-	nothingToErase: "It has the names of nodes.",
+	nothingToErase: "It contains only node names.",
 })
 
 // KnownNode returns the current or former node of the region with the given name.

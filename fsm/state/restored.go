@@ -180,7 +180,7 @@ func (c *checker) checkRestored(o *Organization) {
 	memberships, grantsByLoss, totalGrants := make(map[uint64]int), make(map[uint64]int), 0
 	for row := range l.restored.All() {
 		_, hasReverse := l.restoredByGroup.Get(groupMember{row.group, row.user})
-		c.assert(hasReverse && !o.IsMember(row.group, row.user), "the restored membership of %d in %d has no way back, or is the provider's too", row.user, row.group)
+		c.assert(hasReverse && !o.IsMember(row.group, row.user), "restored membership of %d in group %d is missing from the reverse index, or duplicates a regular membership", row.user, row.group)
 		memberships[row.loss]++
 	}
 	c.assertCount("restored memberships by group", l.restoredByGroup.Len(), l.restored.Len())
@@ -190,15 +190,15 @@ func (c *checker) checkRestored(o *Organization) {
 			totalGrants++
 		}
 	}
-	c.assertCount("what was given back", l.restoredGrants, totalGrants)
+	c.assertCount("restored grants", l.restoredGrants, totalGrants)
 	for loss := range o.Losses() {
 		c.assertCount("restored memberships of a loss", loss.Restored, memberships[loss.Seq])
-		c.assertCount("what was given back of a loss", loss.Regranted, grantsByLoss[loss.Seq])
+		c.assertCount("restored grants of a loss", loss.Regranted, grantsByLoss[loss.Seq])
 	}
 	for former := range o.FormerGroups() {
 		hasMembers := o.HasRestoredMembers(former.Group.Number)
-		c.assert(hasMembers == former.InUse, "deleted group %s stands: %t, and leads somebody: %t", former.Group.ID, former.InUse, hasMembers)
+		c.assert(hasMembers == former.InUse, "deleted group %s: restored members flag is %t, want %t", former.Group.ID, former.InUse, hasMembers)
 		_, exists := o.GroupByNumber(former.Group.Number)
-		c.assert(!exists, "number %d is of a group and of a deleted one", former.Group.Number)
+		c.assert(!exists, "number %d is used by both an existing and a deleted group", former.Group.Number)
 	}
 }

@@ -15,7 +15,7 @@ var (
 		indexes:      []*index[*directory.SCIMClient]{scimClientsByID},
 		organization: func(c *directory.SCIMClient) directory.OrganizationID { return c.Organization },
 
-		nothingToErase: "It has credentials of identity providers.",
+		nothingToErase: "It contains only credentials of identity providers.",
 	})
 	scimClientsByID = &index[*directory.SCIMClient]{less: lessSCIMClient, regionWide: true}
 )

@@ -107,14 +107,14 @@ func (o *Organization) UsersSorted(name string, number directory.Number) iter.Se
 func (c *checker) checkNameIndexes(o *Organization) {
 	for row := range o.sorted.All() {
 		user, ok := o.UserByNumber(row.number)
-		c.assert(ok && row == sortedNameOf(user), "user number %d is sorted wrongly", row.number)
+		c.assert(ok && row == sortedNameOf(user), "user number %d has a stale entry in the sorted index", row.number)
 	}
 	c.assertCount("users by name", o.sorted.Len(), o.users.Len())
 	lines := 0
 	for number, line := range o.names.Lines() {
 		lines++
 		user, ok := o.UserByNumber(number)
-		c.assert(ok && line == searchLine(user), "the names of user number %d are searched wrongly", number)
+		c.assert(ok && line == searchLine(user), "user number %d has a stale entry in the search index", number)
 	}
-	c.assertCount("users by parts of their names", lines, countIf(o.AllUsers(), func(u *directory.User) bool { return searchLine(u) != "" }))
+	c.assertCount("users in the search index", lines, countIf(o.AllUsers(), func(u *directory.User) bool { return searchLine(u) != "" }))
 }

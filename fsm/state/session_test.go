@@ -53,17 +53,17 @@ func TestSession_queries(t *testing.T) {
 	attempt, _ := s.Attempt(directory.Hash{24})
 	root, _ := o.RootUser()
 	for name, c := range map[string]struct{ got, want string }{
-		"sessions":          {fmt.Sprint(all, Sessions.Count(o)), "[session named glass] 3"},
-		"through all":       {sessionIDs("", ""), "session named "},
-		"through subject":   {sessionIDs("subject", ""), "named "},
-		"through sid":       {sessionIDs("", "sid"), "named "},
-		"through both":      {sessionIDs("subject", "sid"), "named "},
-		"through other":     {sessionIDs("other", "sid"), ""},
-		"through other sid": {sessionIDs("subject", "other"), ""},
-		"by id":             {fmt.Sprint(byID.Hash == directory.Hash{21}), "true"},
-		"credentials":       {fmt.Sprint(handle == creds, key == creds, code == creds, o.CredentialsCount()), "true true true 1"},
-		"attempt":           {fmt.Sprint(attempt.Tries, Attempts.Count(s)), "2 1"},
-		"root":              {string(root.ID), "root"},
+		"sessions":                       {fmt.Sprint(all, Sessions.Count(o)), "[session named glass] 3"},
+		"all sessions of the connection": {sessionIDs("", ""), "session named "},
+		"by subject":                     {sessionIDs("subject", ""), "named "},
+		"by sid":                         {sessionIDs("", "sid"), "named "},
+		"by subject and sid":             {sessionIDs("subject", "sid"), "named "},
+		"by wrong subject":               {sessionIDs("other", "sid"), ""},
+		"by wrong sid":                   {sessionIDs("subject", "other"), ""},
+		"by id":                          {fmt.Sprint(byID.Hash == directory.Hash{21}), "true"},
+		"credentials":                    {fmt.Sprint(handle == creds, key == creds, code == creds, o.CredentialsCount()), "true true true 1"},
+		"attempt":                        {fmt.Sprint(attempt.Tries, Attempts.Count(s)), "2 1"},
+		"root":                           {string(root.ID), "root"},
 	} {
 		if c.got != c.want {
 			t.Errorf("%s: %q, want %q", name, c.got, c.want)
@@ -89,24 +89,24 @@ func TestCheck_detectsInconsistentSessions(t *testing.T) {
 		}
 	}
 	for name, corrupt := range map[string]func(*State, *Organization){
-		"session of the future":  change(func(s *directory.Session) { s.Seq = 2 }),
-		"session of no kind":     change(func(s *directory.Session) { s.Kind = 9 }),
-		"local through one":      change(func(s *directory.Session) { s.Kind = directory.SessionLocal }),
-		"break glass of another": change(func(s *directory.Session) { s.Kind = directory.SessionBreakGlass }),
-		"through nothing": func(s *State, o *Organization) {
+		"session with a future seq":             change(func(s *directory.Session) { s.Seq = 2 }),
+		"session with an invalid kind":          change(func(s *directory.Session) { s.Kind = 9 }),
+		"local session with a connection":       change(func(s *directory.Session) { s.Kind = directory.SessionLocal }),
+		"break-glass session of a regular user": change(func(s *directory.Session) { s.Kind = directory.SessionBreakGlass }),
+		"SSO session without a connection": func(s *State, o *Organization) {
 			Sessions.Put(o, &directory.Session{ID: "x", Hash: directory.Hash{30}, Organization: "acme", User: "user-1", UserNumber: 2})
 		},
-		"too many applications":     change(func(s *directory.Session) { s.Applications = make([]directory.ApplicationID, 51) }),
-		"credentials elsewhere":     changeCredentials(func(c *directory.Credentials) { c.Organization = "other" }),
-		"credentials of the future": changeCredentials(func(c *directory.Credentials) { c.Version = 9 }),
+		"too many applications":                 change(func(s *directory.Session) { s.Applications = make([]directory.ApplicationID, 51) }),
+		"credentials in the wrong organization": changeCredentials(func(c *directory.Credentials) { c.Organization = "other" }),
+		"credentials with a future version":     changeCredentials(func(c *directory.Credentials) { c.Version = 9 }),
 		"empty credentials": func(_ *State, o *Organization) {
 			credentials.Put(o, &directory.Credentials{Email: "x", Organization: "acme"})
 		},
-		"credentials of nobody": func(_ *State, o *Organization) { o.record.BreakGlass = nil },
-		"too many codes":        changeCredentials(func(c *directory.Credentials) { c.Recovery = make([]directory.Hash, 11) }),
-		"no tries":              func(s *State, _ *Organization) { Attempts.Put(s, &directory.Attempt{Expires: 9000}) },
-		"message of the future": func(s *State, _ *Organization) { messages.Put(s, &directory.Message{Seq: 9, Kind: 1}) },
-		"message of no kind":    func(s *State, _ *Organization) { s.AddMessage(directory.Message{}) },
+		"credentials without an account": func(_ *State, o *Organization) { o.record.BreakGlass = nil },
+		"too many codes":                 changeCredentials(func(c *directory.Credentials) { c.Recovery = make([]directory.Hash, 11) }),
+		"attempt count of zero":          func(s *State, _ *Organization) { Attempts.Put(s, &directory.Attempt{Expires: 9000}) },
+		"message with a future seq":      func(s *State, _ *Organization) { messages.Put(s, &directory.Message{Seq: 9, Kind: 1}) },
+		"message without a kind":         func(s *State, _ *Organization) { s.AddMessage(directory.Message{}) },
 	} {
 		s, _ := newSampleState(t)
 		if err := s.Publish().Check(); err != nil {
@@ -115,7 +115,7 @@ func TestCheck_detectsInconsistentSessions(t *testing.T) {
 		o, _ := s.Write("acme")
 		corrupt(s, o)
 		if s.Publish().Check() == nil {
-			t.Errorf("%s: not found", name)
+			t.Errorf("%s: Check did not detect the inconsistency", name)
 		}
 	}
 }
@@ -160,12 +160,12 @@ func TestBegin_sweepsSessionsAttemptsAndMessages(t *testing.T) {
 	}
 	s.Begin(1000 + directory.MessageTTL)
 	if s.MessageCount() != 1 {
-		t.Error("the newest command's messages go before another command came")
+		t.Error("the latest command's messages were swept before the next command")
 	}
 	s.NextSeq()
 	s.Begin(999 + directory.MessageTTL)
 	if s.MessageCount() != 0 {
-		t.Error("a message is there after its time")
+		t.Error("an expired message was not swept")
 	}
 }
 
@@ -177,7 +177,7 @@ func TestMessages_bounded(t *testing.T) {
 		s.AddMessage(directory.Message{Kind: directory.MessageLogout})
 	}
 	if oldest, _ := messages.first(s); s.MessageCount() != directory.MaxMessages || oldest.Seq != 6 || oldest.Ordinal != 0 {
-		t.Errorf("%d messages from %d.%d on", s.MessageCount(), oldest.Seq, oldest.Ordinal)
+		t.Errorf("got %d messages, starting at %d.%d", s.MessageCount(), oldest.Seq, oldest.Ordinal)
 	}
 	if newest, _ := messages.last(s); newest.Ordinal != 1 {
 		t.Errorf("the newest message is at %d.%d", newest.Seq, newest.Ordinal)

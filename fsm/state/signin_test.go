@@ -51,7 +51,7 @@ func TestSignIns_queries(t *testing.T) {
 		break
 	}
 	if succeeded, refused := o.SignInCounts(); succeeded != 3 || refused != 3 {
-		t.Errorf("%d and %d rows", succeeded, refused)
+		t.Errorf("got %d sign-ins and %d refusals, want 3 of each", succeeded, refused)
 	}
 	if err := s.Publish().Check(); err != nil {
 		t.Fatal(err)
@@ -61,13 +61,13 @@ func TestSignIns_queries(t *testing.T) {
 	signIns.erase(s.newErasure(o, &directory.User{ID: "user-1"}, nil))
 	signIns.erase(s.newErasure(o, &directory.User{ID: "nobody"}, nil))
 	if got, want := formatSignInLogs(o), "[] [] []"; got != want {
-		t.Errorf("after the erasure %s", got)
+		t.Errorf("logs after the erasure = %s, want empty logs", got)
 	}
 	if err := s.Publish().Check(); err != nil {
 		t.Fatal(err)
 	}
 	if before, _ := view.Organization("acme"); formatSignInLogs(before) != "[6 4 1] [5 3 2] [6 5 4 3 2 1]" {
-		t.Error("a view that was published changed")
+		t.Error("a published view changed")
 	}
 }
 
@@ -86,10 +86,10 @@ func TestSignIns_bounded(t *testing.T) {
 	oldest, _ := signIns.first(o)
 	first, _ := signIns.byIndex(o, refusals).Min()
 	if succeeded != directory.BaseSignInLimit || oldest.Seq != 2*(total-directory.BaseSignInLimit)+2 {
-		t.Errorf("%d sign-ins from %d on", succeeded, oldest.Seq)
+		t.Errorf("got %d sign-ins, starting at seq %d", succeeded, oldest.Seq)
 	}
 	if refused != directory.LegacyMaxRefusals || first.Seq != 2*(total-directory.LegacyMaxRefusals)+1 || signIns.byIndex(o, signInsByUser).Len() != succeeded {
-		t.Errorf("%d refusals from %d on, %d of users", refused, first.Seq, signIns.byIndex(o, signInsByUser).Len())
+		t.Errorf("got %d refusals, starting at seq %d, and %d rows in the index by user", refused, first.Seq, signIns.byIndex(o, signInsByUser).Len())
 	}
 	if err := s.Publish().Check(); err != nil {
 		t.Error(err)
@@ -97,7 +97,7 @@ func TestSignIns_bounded(t *testing.T) {
 	o, _ = s.Write("acme")
 	o.AppendSignIn(newSignIn(90_000, "user-1", ""), directory.SignInRetention+90_000-1, 1)
 	if got, want := formatSignInLogs(o), "[90000] [] [90000]"; got != want {
-		t.Errorf("after a year %s, want %s", got, want)
+		t.Errorf("logs after a year = %s, want %s", got, want)
 	}
 }
 
@@ -110,12 +110,12 @@ func TestSignIns_areErasedWithTheUser(t *testing.T) {
 	s.DeleteUser(o, user)
 	s.PutDeleted(o, deleted)
 	if err := s.Publish().Check(); err != nil || formatSignInLogs(o) != "[1] [] [1]" {
-		t.Errorf("%s while the user may be restored: %v", formatSignInLogs(o), err)
+		t.Errorf("logs = %s while the user can be restored; Check: %v", formatSignInLogs(o), err)
 	}
 	s.Begin(2000)
 	o, _ = s.Organization("acme")
 	if err := s.Publish().Check(); err != nil || formatSignInLogs(o) != "[] [] []" {
-		t.Errorf("%s when the user is gone: %v", formatSignInLogs(o), err)
+		t.Errorf("logs = %s after the user was erased; Check: %v", formatSignInLogs(o), err)
 	}
 }
 
@@ -151,19 +151,19 @@ func TestRestore_preservesSignIns(t *testing.T) {
 
 func TestCheck_detectsInconsistentSignIns(t *testing.T) {
 	for name, corrupt := range map[string]func(*Organization){
-		"of the future": func(o *Organization) { o.AppendSignIn(newSignIn(9, "", ""), 1000, 1) },
-		"of no way":     func(o *Organization) { o.AppendSignIn(&directory.SignIn{Seq: 1}, 1000, 1) },
-		"of nobody":     func(o *Organization) { o.AppendSignIn(newSignIn(1, "gone", ""), 1000, 1) },
-		"by user": func(o *Organization) {
+		"future seq":     func(o *Organization) { o.AppendSignIn(newSignIn(9, "", ""), 1000, 1) },
+		"invalid method": func(o *Organization) { o.AppendSignIn(&directory.SignIn{Seq: 1}, 1000, 1) },
+		"missing user":   func(o *Organization) { o.AppendSignIn(newSignIn(1, "gone", ""), 1000, 1) },
+		"empty index by user": func(o *Organization) {
 			o.AppendSignIn(newSignIn(1, "user-1", ""), 1000, 1)
 			clearTree(&signIns.setForIndex(o, signInsByUser).indexes[signInsByUser.position])
 		},
-		"of another user": func(o *Organization) {
+		"stale record in the index by user": func(o *Organization) {
 			o.AppendSignIn(newSignIn(1, "user-1", ""), 1000, 1)
 			tree.Set(&signIns.setForIndex(o, signInsByUser).indexes[signInsByUser.position], newSignIn(1, "user-1", ""))
 		},
-		"too many refused": func(o *Organization) { addSignIns(o, directory.LegacyMaxRefusals+1, "reason") },
-		"too many":         func(o *Organization) { addSignIns(o, directory.BaseSignInLimit+1, "") },
+		"too many refusals": func(o *Organization) { addSignIns(o, directory.LegacyMaxRefusals+1, "reason") },
+		"too many sign-ins": func(o *Organization) { addSignIns(o, directory.BaseSignInLimit+1, "") },
 	} {
 		s, o := newSampleState(t)
 		if err := s.Publish().Check(); err != nil {
@@ -172,7 +172,7 @@ func TestCheck_detectsInconsistentSignIns(t *testing.T) {
 		o, _ = s.Write(o.record.ID)
 		corrupt(o)
 		if s.Publish().Check() == nil {
-			t.Errorf("%s: not found", name)
+			t.Errorf("%s: Check did not detect the inconsistency", name)
 		}
 	}
 }

@@ -85,31 +85,31 @@ func groupID(g *directory.Group) directory.ResourceID { return g.ID }
 func TestOrganization_queries(t *testing.T) {
 	_, o := newSampleState(t)
 	for name, c := range map[string]struct{ got, want string }{
-		"users":                 {joinIDs(o.Users(directory.SourceSCIM, 0), userID), "user-0 user-1 user-2 user-3 user-4"},
-		"users from the third":  {joinIDs(o.Users(directory.SourceSCIM, 2), userID), "user-2 user-3 user-4"},
-		"users past the end":    {joinIDs(o.Users(directory.SourceSCIM, 5), userID), ""},
-		"users before all":      {joinIDs(o.Users(directory.SourceSCIM, -1), userID), ""},
-		"users after number 3":  {joinIDs(o.UsersAfter(directory.SourceSCIM, 3), userID), "user-3 user-4"},
-		"users after number 0":  {joinIDs(o.UsersAfter(directory.SourceSCIM, 0), userID), "user-0 user-1 user-2 user-3 user-4"},
-		"users after the last":  {joinIDs(o.UsersAfter(directory.SourceSCIM, math.MaxUint32), userID), ""},
-		"users by prefix":       {joinIDs(o.UsersByNamePrefix("user-"), userID), "user-0 user-1 user-2 user-3 user-4"},
-		"users by whole name":   {joinIDs(o.UsersByNamePrefix("user-3"), userID), "user-3"},
-		"users by no prefix":    {joinIDs(o.UsersByNamePrefix("v"), userID), ""},
-		"users by external id":  {joinIDs(o.UsersByExternalID("shared"), userID), "user-0 user-1 user-2 user-3 user-4"},
-		"users without one":     {joinIDs(o.UsersByExternalID(""), userID), ""},
-		"users by one's e-mail": {joinIDs(o.UsersByEmail("user-4@acme.example"), userID), "user-4"},
-		"users by all's e-mail": {joinIDs(o.UsersByEmail("all@acme.example"), userID), "user-0 user-1 user-2 user-3 user-4"},
-		"users by part of one":  {joinIDs(o.UsersByEmail("all"), userID), ""},
-		"groups":                {joinIDs(o.Groups(directory.SourceSCIM, 1), groupID), "group-1 group-2"},
-		"groups after":          {joinIDs(o.GroupsAfter(directory.SourceSCIM, 7), groupID), "group-2"},
-		"groups after the last": {joinIDs(o.GroupsAfter(directory.SourceSCIM, math.MaxUint32), groupID), ""},
-		"groups by prefix":      {joinIDs(o.GroupsByNamePrefix("group-"), groupID), "group-0 group-1 group-2"},
-		"groups by external id": {joinIDs(o.GroupsByExternalID("shared"), groupID), "group-0 group-1 group-2"},
-		"members":               {fmt.Sprint(slices.Collect(o.MembersOf(6))), "[1 7]"},
-		"containers":            {fmt.Sprint(slices.Collect(o.GroupsOf(7))), "[6]"},
-		"nobody's members":      {fmt.Sprint(slices.Collect(o.MembersOf(math.MaxUint32))), "[]"},
-		"member":                {fmt.Sprint(o.IsMember(6, 1), o.IsMember(6, 2)), "true false"},
-		"counts":                {fmt.Sprint(o.UserCount(directory.SourceSCIM), o.GroupCount(directory.SourceSCIM), o.MembersUpTo(6, 1), o.MembersUpTo(6, 9)), "5 3 1 2"},
+		"users":                       {joinIDs(o.Users(directory.SourceSCIM, 0), userID), "user-0 user-1 user-2 user-3 user-4"},
+		"users from the third":        {joinIDs(o.Users(directory.SourceSCIM, 2), userID), "user-2 user-3 user-4"},
+		"users past the end":          {joinIDs(o.Users(directory.SourceSCIM, 5), userID), ""},
+		"users from a negative index": {joinIDs(o.Users(directory.SourceSCIM, -1), userID), ""},
+		"users after number 3":        {joinIDs(o.UsersAfter(directory.SourceSCIM, 3), userID), "user-3 user-4"},
+		"users after number 0":        {joinIDs(o.UsersAfter(directory.SourceSCIM, 0), userID), "user-0 user-1 user-2 user-3 user-4"},
+		"users after the last":        {joinIDs(o.UsersAfter(directory.SourceSCIM, math.MaxUint32), userID), ""},
+		"users by prefix":             {joinIDs(o.UsersByNamePrefix("user-"), userID), "user-0 user-1 user-2 user-3 user-4"},
+		"users by whole name":         {joinIDs(o.UsersByNamePrefix("user-3"), userID), "user-3"},
+		"users by unknown prefix":     {joinIDs(o.UsersByNamePrefix("v"), userID), ""},
+		"users by external id":        {joinIDs(o.UsersByExternalID("shared"), userID), "user-0 user-1 user-2 user-3 user-4"},
+		"users by empty external ID":  {joinIDs(o.UsersByExternalID(""), userID), ""},
+		"users by unique email":       {joinIDs(o.UsersByEmail("user-4@acme.example"), userID), "user-4"},
+		"users by shared email":       {joinIDs(o.UsersByEmail("all@acme.example"), userID), "user-0 user-1 user-2 user-3 user-4"},
+		"users by partial email":      {joinIDs(o.UsersByEmail("all"), userID), ""},
+		"groups":                      {joinIDs(o.Groups(directory.SourceSCIM, 1), groupID), "group-1 group-2"},
+		"groups after":                {joinIDs(o.GroupsAfter(directory.SourceSCIM, 7), groupID), "group-2"},
+		"groups after the last":       {joinIDs(o.GroupsAfter(directory.SourceSCIM, math.MaxUint32), groupID), ""},
+		"groups by prefix":            {joinIDs(o.GroupsByNamePrefix("group-"), groupID), "group-0 group-1 group-2"},
+		"groups by external id":       {joinIDs(o.GroupsByExternalID("shared"), groupID), "group-0 group-1 group-2"},
+		"members":                     {fmt.Sprint(slices.Collect(o.MembersOf(6))), "[1 7]"},
+		"groups of a member":          {fmt.Sprint(slices.Collect(o.GroupsOf(7))), "[6]"},
+		"members of a missing group":  {fmt.Sprint(slices.Collect(o.MembersOf(math.MaxUint32))), "[]"},
+		"member":                      {fmt.Sprint(o.IsMember(6, 1), o.IsMember(6, 2)), "true false"},
+		"counts":                      {fmt.Sprint(o.UserCount(directory.SourceSCIM), o.GroupCount(directory.SourceSCIM), o.MembersUpTo(6, 1), o.MembersUpTo(6, 9)), "5 3 1 2"},
 	} {
 		if c.got != c.want {
 			t.Errorf("%s: %q, want %q", name, c.got, c.want)
@@ -124,23 +124,23 @@ func TestOrganization_queries(t *testing.T) {
 func TestCheck_detectsInconsistentIndexes(t *testing.T) {
 	user := func(o *Organization) *directory.User { u, _ := o.User("user-0"); return u }
 	for name, corrupt := range map[string]func(*State, *Organization){
-		"user by name":         func(_ *State, o *Organization) { tree.Delete(&o.usersByName, user(o)) },
-		"stale name":           func(_ *State, o *Organization) { tree.Set(&o.usersByName, &directory.User{UserNameKey: "old"}) },
-		"stale external id":    func(_ *State, o *Organization) { tree.Set(&o.usersByExternalID, &directory.User{ExternalID: "old"}) },
-		"stale e-mail":         func(_ *State, o *Organization) { tree.Set(&o.usersByEmail, emailRow{"old", user(o)}) },
-		"missing e-mail":       func(_ *State, o *Organization) { tree.Delete(&o.usersByEmail, emailRow{"all@acme.example", user(o)}) },
-		"stale group name":     func(_ *State, o *Organization) { tree.Set(&o.groupsByName, &directory.Group{DisplayNameKey: "old"}) },
-		"stale group external": func(_ *State, o *Organization) { tree.Set(&o.groupsByExternalID, &directory.Group{ExternalID: "old"}) },
-		"number not given":     func(_ *State, o *Organization) { o.next = 3 },
-		"one-way membership":   func(_ *State, o *Organization) { tree.Delete(&o.memberGroups, memberGroup{member: 1, group: 6}) },
-		"stale container":      func(_ *State, o *Organization) { tree.Set(&o.memberGroups, memberGroup{member: 3, group: 6}) },
-		"member is nobody":     func(_ *State, o *Organization) { o.AddMember(6, 99, 0) },
-		"own member":           func(_ *State, o *Organization) { o.AddMember(6, 6, 0) },
-		"link of nobody":       func(s *State, o *Organization) { Links.Put(o, &directory.Link{Connection: "connection", User: "old"}) },
-		"slug":                 func(s *State, _ *Organization) { clearTree(&s.slugs) },
-		"stale domain":         func(s *State, _ *Organization) { tree.Set(&s.domains, nameRow{"old.example", "acme"}) },
-		"domain":               func(s *State, _ *Organization) { tree.Set(&s.domains, nameRow{"acme.example", "other"}) },
-		"session of the inactive": func(_ *State, o *Organization) {
+		"user by name":             func(_ *State, o *Organization) { tree.Delete(&o.usersByName, user(o)) },
+		"stale name":               func(_ *State, o *Organization) { tree.Set(&o.usersByName, &directory.User{UserNameKey: "old"}) },
+		"stale external id":        func(_ *State, o *Organization) { tree.Set(&o.usersByExternalID, &directory.User{ExternalID: "old"}) },
+		"stale email":              func(_ *State, o *Organization) { tree.Set(&o.usersByEmail, emailRow{"old", user(o)}) },
+		"missing email":            func(_ *State, o *Organization) { tree.Delete(&o.usersByEmail, emailRow{"all@acme.example", user(o)}) },
+		"stale group name":         func(_ *State, o *Organization) { tree.Set(&o.groupsByName, &directory.Group{DisplayNameKey: "old"}) },
+		"stale group external ID":  func(_ *State, o *Organization) { tree.Set(&o.groupsByExternalID, &directory.Group{ExternalID: "old"}) },
+		"number not allocated":     func(_ *State, o *Organization) { o.next = 3 },
+		"one-way membership":       func(_ *State, o *Organization) { tree.Delete(&o.memberGroups, memberGroup{member: 1, group: 6}) },
+		"stale reverse membership": func(_ *State, o *Organization) { tree.Set(&o.memberGroups, memberGroup{member: 3, group: 6}) },
+		"missing member":           func(_ *State, o *Organization) { o.AddMember(6, 99, 0) },
+		"own member":               func(_ *State, o *Organization) { o.AddMember(6, 6, 0) },
+		"link to a missing user":   func(s *State, o *Organization) { Links.Put(o, &directory.Link{Connection: "connection", User: "old"}) },
+		"slug":                     func(s *State, _ *Organization) { clearTree(&s.slugs) },
+		"stale domain":             func(s *State, _ *Organization) { tree.Set(&s.domains, nameRow{"old.example", "acme"}) },
+		"domain":                   func(s *State, _ *Organization) { tree.Set(&s.domains, nameRow{"acme.example", "other"}) },
+		"session of a deactivated user": func(_ *State, o *Organization) {
 			u := *user(o)
 			u.Active = false
 			o.PutUser(user(o), &u)
@@ -153,7 +153,7 @@ func TestCheck_detectsInconsistentIndexes(t *testing.T) {
 		o, _ := s.Write("acme")
 		corrupt(s, o)
 		if s.Publish().Check() == nil {
-			t.Errorf("%s: not found", name)
+			t.Errorf("%s: Check did not detect the inconsistency", name)
 		}
 	}
 }
@@ -173,11 +173,11 @@ func TestPublish_viewsAreImmutable(t *testing.T) {
 		t.Errorf("a published view changed (%v)", err)
 	}
 	if _, ok := view.Session(directory.Hash{2}); !ok || view.Level() != 1 || !view.TransactionUsed(directory.Hash{3}) {
-		t.Error("a published view lost something")
+		t.Error("a published view lost data")
 	}
 	s.DeleteOrganization(o)
 	if view.Digest() != digest || s.Publish().OrganizationCount() != 0 {
-		t.Error("deleting an organization changed a published view, or nothing")
+		t.Error("deleting an organization changed a published view or had no effect")
 	}
 }
 
@@ -208,7 +208,7 @@ func TestRestore_roundTrip(t *testing.T) {
 		t.Errorf("header: seq %d at %d level %d of %v", view.Seq(), view.At(), view.Level(), view.Identity())
 	}
 	if row, ok := restored.RememberedResult([16]byte{4}); !ok || row.Result != "result" {
-		t.Error("a remembered result is lost")
+		t.Error("a remembered result was not restored")
 	}
 	o, _ := restored.Write("acme")
 	if n := o.NextNumber(); n != 12 {
@@ -222,24 +222,24 @@ func TestRestore_rejectsInvalidSnapshots(t *testing.T) {
 	for _, identity := range []Identity{{"us", testIdentity.Cluster}, {testIdentity.Region, "cluster-2"}} {
 		_, err := Restore(bytes.NewReader(data), identity, 1)
 		if got, ok := errors.AsType[ErrForeign](err); !ok || got.Got != testIdentity || got.Have != identity {
-			t.Errorf("into %v: %v", identity, err)
+			t.Errorf("restoring with identity %v: got %v, want ErrForeign", identity, err)
 		}
 	}
 	s.SetLevel(3)
 	_, err := Restore(bytes.NewReader(takeSnapshot(t, s)), testIdentity, 2)
 	if got, ok := errors.AsType[ErrLevel](err); !ok || got.Got != 3 || got.Have != 2 {
-		t.Errorf("level 3 into a binary of level 2: %v", err)
+		t.Errorf("restoring level 3 with maximum level 2: got %v, want ErrLevel", err)
 	}
 	header := data[:2+int(data[1])]
 	for name, damaged := range map[string][]byte{
-		"other format":      append([]byte{frameHeader, 1}, 9),
-		"no header":         data[len(header):],
-		"unknown frame":     append(slices.Clone(header), 99, 0),
-		"user of nobody":    append(slices.Clone(header), frameUser, 0),
-		"session of nobody": append(slices.Clone(header), frameSession, 0),
-		"huge frame":        append(slices.Clone(header), frameUser, 0xff, 0xff, 0xff, 0xff, 0x7f),
-		"wrong count":       append(slices.Clone(header), frameEnd, 1, 7),
-		"left over":         append(slices.Clone(header), frameEnd, 2, 1, 0),
+		"other format":                    append([]byte{frameHeader, 1}, 9),
+		"no header":                       data[len(header):],
+		"unknown frame":                   append(slices.Clone(header), 99, 0),
+		"user without an organization":    append(slices.Clone(header), frameUser, 0),
+		"session without an organization": append(slices.Clone(header), frameSession, 0),
+		"huge frame":                      append(slices.Clone(header), frameUser, 0xff, 0xff, 0xff, 0xff, 0x7f),
+		"wrong count":                     append(slices.Clone(header), frameEnd, 1, 7),
+		"trailing bytes":                  append(slices.Clone(header), frameEnd, 2, 1, 0),
 	} {
 		if _, err := Restore(bytes.NewReader(damaged), testIdentity, 1); !errors.Is(err, wire.ErrMalformed) {
 			t.Errorf("%s: error is %v, want ErrMalformed", name, err)
@@ -271,7 +271,7 @@ func FuzzRestore(f *testing.F) {
 		first := view.Digest()
 		second, err := Restore(bytes.NewReader(takeSnapshot(t, &State{tables: view.tables})), testIdentity, 1)
 		if err == nil && view.Check() == nil && second.Publish().Digest() != first {
-			t.Error("a restored snapshot's snapshot differs")
+			t.Error("the digest changed after a second round trip")
 		}
 	})
 }
@@ -294,7 +294,7 @@ func TestRememberedResults(t *testing.T) {
 	for i := range 40_000 {
 		row, ok := s.RememberedResult(id(i))
 		if ok != (i >= 300) || ok && row.Result != fmt.Sprint(i) {
-			t.Fatalf("after the stamp 300, request %d is remembered: %v as %q", i, ok, row.Result)
+			t.Fatalf("at time 300, request %d: remembered = %v, result = %q", i, ok, row.Result)
 		}
 	}
 	s.Begin(50_000) // removes at most 32,768 results at a time
@@ -302,7 +302,7 @@ func TestRememberedResults(t *testing.T) {
 		t.Error("request 33067 is still remembered")
 	}
 	if _, ok := s.RememberedResult(id(33_068)); !ok {
-		t.Error("more was forgotten at once than the bound allows")
+		t.Error("Begin removed more results than the limit allows")
 	}
 	var b bytes.Buffer
 	if err := s.Publish().Snapshot(&b); err != nil {

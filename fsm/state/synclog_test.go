@@ -74,7 +74,7 @@ func TestSyncLog_largeSyncKeepsEarlierDays(t *testing.T) {
 	p.advanceDays(1)
 	p.send(100_000, "person", createdRow)
 	if n := p.count("person"); n != 100_000 {
-		t.Errorf("of 100,000 people who were made %d have a row", n)
+		t.Errorf("got rows for %d of 100,000 created users", n)
 	}
 	p.advanceDays(1)
 	p.send(20_000, "again", changedRow)
@@ -87,12 +87,12 @@ func TestSyncLog_largeSyncKeepsEarlierDays(t *testing.T) {
 	}
 	o, _ := p.Publish().Organization("acme")
 	if o.SyncCounts().Dropped == 0 {
-		t.Error("nothing says that rows are missing")
+		t.Error("SyncCounts does not report that rows were dropped")
 	}
 	p.advanceDays(29)
 	p.send(100, "later", changedRow)
 	if n := p.count("monday"); n != 0 {
-		t.Errorf("%d rows are older than the log keeps any", n)
+		t.Errorf("%d rows were kept beyond the retention period", n)
 	}
 }
 

@@ -347,7 +347,7 @@ func (t *table[P]) restore(_ *loader, st writableStore, r *wire.Reader) error {
 	record := t.newRecord()
 	t.fields(wire.ForReader(r), record)
 	if o, ok := st.(*Organization); ok && t.organization != nil && t.organization(record) != o.record.ID {
-		return fmt.Errorf("%w: a record is filed under another organization", wire.ErrMalformed)
+		return fmt.Errorf("%w: record is stored under the wrong organization", wire.ErrMalformed)
 	}
 	t.Put(st, record)
 	return nil
@@ -373,14 +373,14 @@ func (t *table[P]) check(c *checker, v *View, st store) {
 		if t.hashes != nil {
 			for _, hash := range t.hashes(row) {
 				found, _ := t.getByHash(v, hash)
-				c.assert(any(found) == any(row), "a hash of a record of frame %d leads to another one or none", t.frame)
+				c.assert(any(found) == any(row), "the hash index of frame %d has a missing or stale record", t.frame)
 				c.regionWideCounts[t]++
 			}
 		}
 		if o, ok := st.(*Organization); ok && t.organization != nil {
-			c.assert(t.organization(row) == o.record.ID, "a record of frame %d is filed under another organization", t.frame)
+			c.assert(t.organization(row) == o.record.ID, "a record of frame %d is stored under the wrong organization", t.frame)
 		}
-		c.assert(t.version == nil || t.version(row) <= v.seq, "a record of frame %d is of the future", t.frame)
+		c.assert(t.version == nil || t.version(row) <= v.seq, "a record of frame %d has a future version", t.frame)
 	}
 	for i, x := range t.indexes {
 		if x.regionWide {
@@ -389,7 +389,7 @@ func (t *table[P]) check(c *checker, v *View, st store) {
 			c.assertCount(fmt.Sprintf("index %d of frame %d", i, t.frame), own.indexes[i].Len(), counts[i])
 		}
 	}
-	c.assert(t.maxRecords == 0 || own.rows.Len() <= t.maxRecords, "there are too many records of frame %d in one place", t.frame)
+	c.assert(t.maxRecords == 0 || own.rows.Len() <= t.maxRecords, "the number of records of frame %d exceeds the limit", t.frame)
 }
 
 // checkRegionWide compares the size of each region-wide index with the number of records that check counted.

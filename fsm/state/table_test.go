@@ -50,7 +50,7 @@ func (t *table[P]) corruptions(local bool) (all []corruption) {
 			}})
 	}
 	if t.hashes != nil {
-		all = append(all, corruption{"no hashes", func(s *State, o *Organization) { clearTree(&t.writableSet(storeOf(s, o).regionSets()).hashes) }})
+		all = append(all, corruption{"the hash index is empty", func(s *State, o *Organization) { clearTree(&t.writableSet(storeOf(s, o).regionSets()).hashes) }})
 	}
 	if len(all) > 0 {
 		all = append(all, corruption{"a record is missing", func(s *State, o *Organization) {
@@ -79,13 +79,13 @@ func TestCheck_detectsCorruptTables(t *testing.T) {
 				o, _ := s.Write("acme")
 				c.apply(s, o)
 				if s.Publish().Check() == nil {
-					t.Errorf("frame %d: %s, and nobody finds it", table.tag(), c.name)
+					t.Errorf("frame %d: Check did not detect that %s", table.tag(), c.name)
 				}
 				tried++
 			}
 		}
 	}
 	if tried < 50 {
-		t.Errorf("only %d faults were tried", tried)
+		t.Errorf("only %d corruptions were tested", tried)
 	}
 }

@@ -18,7 +18,7 @@ var tombstones = declareTable(table[*directory.Tombstone]{
 		return max(t.Arrived, t.Discarded, t.Deleted) + directory.ErasedRetention
 	},
 
-	nothingToErase: "It has numbers and hashes.",
+	nothingToErase: "It contains only numbers and hashes.",
 })
 
 // Tombstone returns a copy of an organization's tombstone. The time of an event that has not occurred is 0.

@@ -20,7 +20,7 @@ var transactions = declareTable(table[*transaction]{
 	order:  func(a, b *transaction) bool { return lessHash(a.hash, b.hash) },
 	expiry: func(t *transaction) directory.Time { return t.expires + 1 }, // it is still valid at exactly t.expires
 
-	nothingToErase: "It has hashes of random values.",
+	nothingToErase: "It contains only hashes of random values.",
 })
 
 // TransactionUsed reports whether a sign-in transaction was consumed.

@@ -17,7 +17,7 @@ func TestContains_matchesStringsContains(t *testing.T) {
 	}
 	for range 50_000 {
 		if text, substr := randomString(50), randomString(7); contains(text, substr) != strings.Contains(text, substr) {
-			t.Fatalf("%q in %q", substr, text)
+			t.Fatalf("contains and strings.Contains disagree on %q in %q", substr, text)
 		}
 	}
 }

@@ -207,14 +207,14 @@ func (r *Records[T]) Check() error {
 		keys := r.keysOf(record)
 		counts[keys.Source]++
 		if row, ok := r.order.Get(orderRow[T]{source: keys.Source, number: keys.Number}); !ok || row.active != keys.Active {
-			return fmt.Errorf("in order: %s is active or not, and somebody else knows better", keys.ID)
+			return fmt.Errorf("order index: missing entry or stale active flag for %s", keys.ID)
 		}
 		if found, ok := r.ByID(keys.ID); !ok || found != record {
-			return fmt.Errorf("by id: %s is another record or none", keys.ID)
+			return fmt.Errorf("ID index: missing or stale record for %s", keys.ID)
 		}
 	}
 	if counts != r.counts || r.ids.Len() != r.order.Len() {
-		return fmt.Errorf("by source: %v where a scan gives %v; %d by id, %d in order", r.counts, counts, r.ids.Len(), r.order.Len())
+		return fmt.Errorf("counts by source are %v, but a scan found %v; ID index has %d entries, order index has %d", r.counts, counts, r.ids.Len(), r.order.Len())
 	}
 	return nil
 }

@@ -44,11 +44,11 @@ func TestRecords_filtersNumbersBySourceAndStatus(t *testing.T) {
 		numbers     []directory.Number
 		all, active string
 	}{
-		"none":         {nil, "[]", "[]"},
-		"close by":     {[]directory.Number{0, 1, 2, 3, 4, 5, 7}, "[1 3 5 7]", "[1 7]"},
-		"far apart":    {[]directory.Number{3, 4, 1999, 2001}, "[3 1999]", "[1999]"},
-		"behind all":   {[]directory.Number{3000, 3001}, "[]", "[]"},
-		"only numbers": {[]directory.Number{4}, "[]", "[]"},
+		"none":                 {nil, "[]", "[]"},
+		"close together":       {[]directory.Number{0, 1, 2, 3, 4, 5, 7}, "[1 3 5 7]", "[1 7]"},
+		"far apart":            {[]directory.Number{3, 4, 1999, 2001}, "[3 1999]", "[1999]"},
+		"past the last record": {[]directory.Number{3000, 3001}, "[]", "[]"},
+		"another source":       {[]directory.Number{4}, "[]", "[]"},
 	} {
 		all, active := fmt.Sprint(users.FilterNumbers(directory.SourceSCIM, c.numbers, false)), fmt.Sprint(users.FilterNumbers(directory.SourceSCIM, c.numbers, true))
 		if all != c.all || active != c.active {

@@ -39,7 +39,7 @@ func TestFill_sortsByRank(t *testing.T) {
 	set := New(func(a, b string) bool { compared++; return a < b })
 	Fill(&set, texts, Rank)
 	if compared >= len(texts) {
-		t.Errorf("%d comparisons for %d texts of different ranks", compared, len(texts))
+		t.Errorf("%d comparisons for %d strings with distinct ranks", compared, len(texts))
 	}
 	sameRank := []string{"abcdefgh3", "abcdefgh1", "abcdefgh2"}
 	Fill(&set, sameRank, Rank)

@@ -39,7 +39,7 @@ func (f *FrameWriter) Put(tag byte, encode func(*Writer)) {
 	encode(&f.record)
 	body := f.record.Bytes()
 	if len(body) > maxFrame {
-		f.err = fmt.Errorf("frame of %d bytes could not be read again", len(body))
+		f.err = fmt.Errorf("frame of %d bytes exceeds the maximum size", len(body))
 		return
 	}
 	f.count++

@@ -39,7 +39,7 @@ func TestWriter_roundTrip(t *testing.T) {
 		}
 	}
 	if !r.Bool() || r.Bool() {
-		t.Error("booleans changed")
+		t.Error("booleans did not round-trip")
 	}
 	if got := r.Text(); got != "grüße" {
 		t.Errorf("Text is %q", got)
@@ -86,19 +86,19 @@ func TestReader_rejectsMalformedInput(t *testing.T) {
 		input string
 		read  func(*wire.Reader)
 	}{
-		"varint cut":            {"\x80", func(r *wire.Reader) { r.Uint() }},
-		"varint of 11 bytes":    {string(long) + "\x01", func(r *wire.Reader) { r.Uint() }},
-		"varint above 64 bits":  {string(long[:9]) + "\x02", func(r *wire.Reader) { r.Uint() }},
-		"boolean 2":             {"\x02", func(r *wire.Reader) { r.Bool() }},
-		"text too long":         {"\x05abc", func(r *wire.Reader) { r.Text() }},
-		"text of 2^64-1":        {string(bytes.Repeat([]byte{0xff}, 9)) + "\x01", func(r *wire.Reader) { r.Text() }},
-		"fixed cut":             {"abc", func(r *wire.Reader) { r.Fixed(make([]byte, 4)) }},
-		"count above the input": {"\x7fabc", func(r *wire.Reader) { r.Count() }},
-		"list cut":              {"\x02\x05ab", func(r *wire.Reader) { readTexts(r) }},
-		"left over":             {"\x01\x01", func(r *wire.Reader) { r.Uint() }},
-		"record cut":            {"\x01\x01\x80", func(r *wire.Reader) { readPoints(r) }},
-		"record left over":      {"\x01\x03\x01\x02\x03", func(r *wire.Reader) { readPoints(r) }},
-		"records cut":           {"\x02\x02\x01\x02\x05", func(r *wire.Reader) { readPoints(r) }},
+		"truncated varint":          {"\x80", func(r *wire.Reader) { r.Uint() }},
+		"varint of 11 bytes":        {string(long) + "\x01", func(r *wire.Reader) { r.Uint() }},
+		"varint above 64 bits":      {string(long[:9]) + "\x02", func(r *wire.Reader) { r.Uint() }},
+		"boolean 2":                 {"\x02", func(r *wire.Reader) { r.Bool() }},
+		"text too long":             {"\x05abc", func(r *wire.Reader) { r.Text() }},
+		"text of 2^64-1":            {string(bytes.Repeat([]byte{0xff}, 9)) + "\x01", func(r *wire.Reader) { r.Text() }},
+		"truncated fixed field":     {"abc", func(r *wire.Reader) { r.Fixed(make([]byte, 4)) }},
+		"count exceeds input":       {"\x7fabc", func(r *wire.Reader) { r.Count() }},
+		"truncated list":            {"\x02\x05ab", func(r *wire.Reader) { readTexts(r) }},
+		"trailing bytes":            {"\x01\x01", func(r *wire.Reader) { r.Uint() }},
+		"truncated record":          {"\x01\x01\x80", func(r *wire.Reader) { readPoints(r) }},
+		"trailing bytes in record":  {"\x01\x03\x01\x02\x03", func(r *wire.Reader) { readPoints(r) }},
+		"truncated list of records": {"\x02\x02\x01\x02\x05", func(r *wire.Reader) { readPoints(r) }},
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
@@ -108,7 +108,7 @@ func TestReader_rejectsMalformedInput(t *testing.T) {
 				t.Errorf("error is %v, want ErrMalformed", err)
 			}
 			if r.Uint() != 0 || r.Text() != "" || r.Len() != 0 {
-				t.Error("a failed reader still reads")
+				t.Error("the reader returned data after an error")
 			}
 		})
 	}
@@ -166,7 +166,7 @@ func FuzzWire(f *testing.F) {
 		}
 		second, _ := replay(plan, wire.NewReader(string(w.Bytes())))
 		if !slices.Equal(first, second) {
-			t.Errorf("read %q, after writing it back %q", first, second)
+			t.Errorf("read %q, but got %q after a round trip", first, second)
 		}
 	})
 }
@@ -219,7 +219,7 @@ func TestWriter_tracksRequiredLevel(t *testing.T) {
 		fields := record(c.second, c.third)
 		for name, write := range map[string]func(wire.Fields){
 			"alone":   fields,
-			"in part": func(f wire.Fields) { f.Nested(fields) },
+			"nested":  func(f wire.Fields) { f.Nested(fields) },
 			"in list": func(f wire.Fields) { wire.List(f, &[]bool{true}, func(f wire.Fields, _ *bool) { fields(f) }) },
 		} {
 			w := wire.NewWriter(nil)
@@ -227,7 +227,7 @@ func TestWriter_tracksRequiredLevel(t *testing.T) {
 				t.Errorf("%s, fields %d and %d: level is %d, want %d", name, c.second, c.third, w.Level(), c.level)
 			}
 			if w.Reset(); w.Level() != 0 {
-				t.Error("a reset writer keeps its level")
+				t.Error("Reset did not clear the level")
 			}
 		}
 	}

@@ -35,11 +35,11 @@ func New(now func() time.Time, reg prometheus.Registerer) *Limiter {
 		buckets: newBuckets(now), pause: pauseTime,
 		limited: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "domicile_scim_limited_total",
-			Help: "SCIM requests answered with 429 because their organization asked too often.",
+			Help: "SCIM requests rejected with 429 because the organization exceeded its rate limit.",
 		}),
 		throttled: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "domicile_signin_limited_total",
-			Help: "Requests answered with 429 because too many came from one address, or made by one organization, by what they wanted.",
+			Help: "Requests rejected with 429 because a client network or an organization exceeded a rate limit, by type of request.",
 		}, []string{"what"}),
 	}
 	reg.MustRegister(l.limited, l.throttled)

@@ -64,7 +64,7 @@ func TestLimiter_rateAndBurst(t *testing.T) {
 	for i, s := range steps {
 		clock.advance(s.elapsed)
 		if got := countAdmitted(l, "acme", s.rate, s.send); got != s.want {
-			t.Errorf("step %d: %d of %d let in, want %d", i, got, s.send, s.want)
+			t.Errorf("step %d: %d of %d requests allowed, want %d", i, got, s.send, s.want)
 		}
 	}
 }
@@ -73,7 +73,7 @@ func TestLimiter_isolatesOrganizations(t *testing.T) {
 	l, _ := newTestLimiter()
 	countAdmitted(l, "noisy", 10, 10_000)
 	if got := countAdmitted(l, "quiet", 10, 20); got != 20 {
-		t.Errorf("%d of 20 let in beside a noisy neighbour", got)
+		t.Errorf("%d of 20 requests allowed while another organization is over its limit", got)
 	}
 }
 
@@ -82,11 +82,11 @@ func TestLimiter_returnsSufficientWaitTime(t *testing.T) {
 	countAdmitted(l, "acme", 2, 4)
 	wait := l.Admit(context.Background(), "acme", 2)
 	if wait <= 0 || wait > time.Second {
-		t.Fatalf("refused for %v", wait)
+		t.Fatalf("wait = %v, want more than 0 and at most 1s", wait)
 	}
 	clock.advance(wait)
 	if again := l.Admit(context.Background(), "acme", 2); again != 0 {
-		t.Errorf("refused for %v after waiting as told", again)
+		t.Errorf("wait = %v after the returned time has passed, want 0", again)
 	}
 }
 
@@ -99,11 +99,11 @@ func TestLimiter_tableIsBounded(t *testing.T) {
 		_ = l.Admit(context.Background(), fmt.Sprint("org-", i), 100)
 	}
 	if n := len(l.fullAt); n > 3*sweepMin {
-		t.Errorf("%d organizations in the table, when 1,000 are busy", n)
+		t.Errorf("%d buckets are stored for 1,000 active organizations", n)
 	}
 	var nilLimiter *Limiter
 	if nilLimiter.Admit(context.Background(), "acme", 1) != 0 {
-		t.Error("no limiter refuses")
+		t.Error("a nil limiter rejected a request")
 	}
 }
 
@@ -117,23 +117,23 @@ func TestLimiter_delaysRejections(t *testing.T) {
 	for range 100 {
 		wg.Go(func() {
 			if l.Admit(ctx, "acme", 1) == 0 {
-				t.Error("let in over the limit")
+				t.Error("a request over the limit was allowed")
 			}
 		})
 	}
 	for deadline := time.Now().Add(10 * time.Second); l.delayed.Load() < 100; time.Sleep(time.Millisecond) {
 		if time.Now().After(deadline) {
-			t.Fatalf("%d of 100 refusals are held", l.delayed.Load())
+			t.Fatalf("%d of 100 rejections are delayed", l.delayed.Load())
 		}
 	}
 	cancel()
 	wg.Wait()
 	l.delayed.Add(maxDelayed)
 	if l.Admit(t.Context(), "acme", 1) == 0 { // returns immediately
-		t.Error("let in over the limit")
+		t.Error("a request over the limit was allowed")
 	}
 	if n := l.delayed.Load(); n != maxDelayed {
-		t.Errorf("%d refusals are held at the end", n-maxDelayed)
+		t.Errorf("%d rejections are still delayed at the end", n-maxDelayed)
 	}
 }
 
@@ -146,7 +146,7 @@ func TestLimiter_enforcesLimitUnderConcurrency(t *testing.T) {
 	}
 	wg.Wait()
 	if allowed.Load() != 200 {
-		t.Errorf("%d let in by a clock that stands still, want 200", allowed.Load())
+		t.Errorf("%d requests allowed with a stopped clock, want 200", allowed.Load())
 	}
 }
 
@@ -170,32 +170,32 @@ func TestLimiter_throttlesByNetwork(t *testing.T) {
 		return allowed
 	}
 	if allowed := flood("192.0.2.1"); allowed != Start.burst {
-		t.Errorf("%d of a crowd let in, want %d", allowed, Start.burst)
+		t.Errorf("%d requests allowed, want %d", allowed, Start.burst)
 	}
 	if allowed := flood("192.0.2.2"); allowed != Start.burst {
-		t.Errorf("%d let in from another address", allowed)
+		t.Errorf("%d requests allowed from another address", allowed)
 	}
 	flood("2001:db8::1")
 	if l.Charge("2001:db8::2", Start) == 0 {
-		t.Error("one customer is two places")
+		t.Error("two addresses in the same /64 have separate limits")
 	}
 	for network := range siteShare {
 		flood(fmt.Sprintf("2001:db8:0:%x::1", network+1))
 	}
 	if l.Charge("2001:db8:0:ffff::1", Start) == 0 {
-		t.Error("one site has as many places as it likes")
+		t.Error("a /48 site has no overall limit")
 	}
 	if l.Peek("2001:db8:0:ffff::1", Start) <= 0 {
-		t.Error("a site that has spent all is told otherwise")
+		t.Error("Peek reports no wait for a site that has exhausted its limit")
 	}
 	if l.Charge("2001:db8:1::1", Start) != 0 {
-		t.Error("one site pays for another")
+		t.Error("one site's requests count against another site")
 	}
 	if l.Charge("192.0.2.1", Failure) != 0 {
-		t.Error("one throttle pays for another")
+		t.Error("one throttle's requests count against another throttle")
 	}
 	clock.advance(Start.interval)
 	if l.Charge("192.0.2.1", Start) != 0 {
-		t.Error("refused after a pause")
+		t.Error("a request was rejected after the bucket refilled")
 	}
 }

@@ -13,7 +13,7 @@ func TestMustCaller_returnsStoredCaller(t *testing.T) {
 	c, _ := gin.CreateTestContext(httptest.NewRecorder())
 	SetCaller(c, api.Caller{Actor: "somebody", Authority: api.Owner})
 	if got := MustCaller(c); got.Actor != "somebody" || got.Authority != api.Owner {
-		t.Errorf("acts as %+v", got)
+		t.Errorf("caller = %+v", got)
 	}
 }
 
@@ -21,7 +21,7 @@ func TestMustCaller_panicsWithoutCaller(t *testing.T) {
 	c, _ := gin.CreateTestContext(httptest.NewRecorder())
 	defer func() {
 		if recover() == nil {
-			t.Error("a request that nobody was let in for has an actor")
+			t.Error("MustCaller did not panic for an unauthenticated request")
 		}
 	}()
 	MustCaller(c)

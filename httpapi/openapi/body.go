@@ -18,14 +18,14 @@ import (
 func ReadBody(c *gin.Context, s *Schema, v any) error {
 	mediaType, _, err := mime.ParseMediaType(c.Request.Header.Get("Content-Type"))
 	if err != nil || mediaType != "application/json" {
-		return &StatusError{http.StatusUnsupportedMediaType, "the body must be JSON: Content-Type: application/json"}
+		return &StatusError{http.StatusUnsupportedMediaType, "the request body must be JSON with Content-Type: application/json"}
 	}
 	text, err := io.ReadAll(c.Request.Body)
 	if err != nil {
 		return bodyError(err)
 	}
 	if len(text) == 0 {
-		return directory.Errorf(directory.KindInvalid, "", "a JSON body is required")
+		return directory.Errorf(directory.KindInvalid, "", "a JSON request body is required")
 	}
 	return s.Decode(text, v)
 }
@@ -43,7 +43,7 @@ func RejectBody(run Handler) Handler {
 			return bodyError(err)
 		}
 		if len(bytes.TrimSpace(text)) > 0 && schemaEmptyObject.Decode(text, &struct{}{}) != nil {
-			return directory.Errorf(directory.KindInvalid, "", "no body is expected here; send none")
+			return directory.Errorf(directory.KindInvalid, "", "this operation does not accept a request body")
 		}
 		return run(c)
 	}
@@ -55,5 +55,5 @@ func bodyError(err error) error {
 	if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
 		return err
 	}
-	return &directory.Error{Kind: directory.KindInvalid, Detail: "the body ends before its end", Err: err}
+	return &directory.Error{Kind: directory.KindInvalid, Detail: "the request body is incomplete", Err: err}
 }

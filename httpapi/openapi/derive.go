@@ -55,7 +55,7 @@ func deriveSchema(t reflect.Type, isResponse bool) *Schema {
 		}
 		return deriveObjectSchema(t, isResponse)
 	default:
-		panic(fmt.Sprintf("openapi: no schema for a %s", t))
+		panic(fmt.Sprintf("openapi: cannot derive a schema for type %s", t))
 	}
 }
 
@@ -111,7 +111,7 @@ func deriveFieldSchema(field *api.Field, isResponse bool) *Schema {
 			item.Maximum = mustAtoi(value)
 		case "text":
 			if _, ok := text.KindOf(value); !ok {
-				panic("openapi: no kind of text " + value)
+				panic("openapi: unknown text kind " + value)
 			}
 			item.Text = value
 		case "seconds":
@@ -120,7 +120,7 @@ func deriveFieldSchema(field *api.Field, isResponse bool) *Schema {
 		case "default":
 			s.Default = mustAtoi(value)
 		default:
-			panic("openapi: no rule " + rule)
+			panic("openapi: unknown rule " + rule)
 		}
 	}
 	return s

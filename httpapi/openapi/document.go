@@ -27,7 +27,7 @@ func Document(routes []*Route, region directory.Region) ([]byte, error) {
 	ids := make(map[string]bool)
 	for _, r := range routes {
 		if ids[r.ID] {
-			return nil, fmt.Errorf("openapi: two operations are called %q", r.ID)
+			return nil, fmt.Errorf("openapi: duplicate operation ID %q", r.ID)
 		}
 		ids[r.ID], tags[r.Chapter] = true, true
 		path, parameters := templatePath(r.Path)
@@ -45,11 +45,9 @@ func Document(routes []*Route, region directory.Region) ([]byte, error) {
 	return json.Marshal(object{
 		"openapi": "3.1.0",
 		"info": object{
-			"title":   "Domicile administration API",
-			"version": "1",
-			"description": "Organizations of one hosting region: the tokens and OAuth 2.0 clients of their identity providers, " +
-				"their OpenID Connect connections, extension schemas, users and sync log; and the region's own settings, nodes " +
-				"and backups. Errors are problem details (RFC 9457).",
+			"title":       "Domicile administration API",
+			"version":     "1",
+			"description": "Manage the organizations in a hosting region, including their SCIM tokens, OAuth 2.0 clients, OpenID Connect connections, extension schemas, users and sync logs, as well as the region's settings, nodes and backups. Errors are returned as problem details (RFC 9457).",
 		},
 		"servers": []object{{"url": region.URL, "description": region.Name}},
 		"tags":    tagObjects(slices.Sorted(maps.Keys(tags))),
@@ -58,16 +56,14 @@ func Document(routes []*Route, region directory.Region) ([]byte, error) {
 			"schemas": definitions,
 			"securitySchemes": object{
 				"operatorToken": object{
-					"type": "http", "scheme": "bearer", "description": "The operator's token of the region.",
+					"type": "http", "scheme": "bearer", "description": "The region's operator token.",
 				},
 				"key": object{
-					"type": "http", "scheme": "bearer", "description": "A key of the region or of the organization that has the right named " +
-						"here. One with the right to write may also do what wants the right to read or to set up.",
+					"type": "http", "scheme": "bearer", "description": "An API key of the region or the organization, with the permission that the operation lists. A write permission includes the corresponding read and setup permissions.",
 				},
 				"session": object{
 					"type": "apiKey", "in": "cookie", "name": "__Host-domicile_session",
-					"description": "The session of the organization's root user, or of a break-glass address where the operation " +
-						"is about sign-in; of whoever is signed in where the operation is about the own session. What changes something must come from the region's own origin, as application/json.",
+					"description": "The session cookie of the organization's root user. Sign-in settings also accept a break-glass session, and operations on the caller's own session accept any signed-in user. Write requests must come from the region's own origin and use application/json.",
 				},
 			},
 		},
@@ -142,13 +138,13 @@ func (r *Route) responses(hasParameters bool) object {
 	}
 	if r.Creates {
 		success["headers"] = object{"Location": object{
-			"description": "The path of what was made.", "schema": &Schema{Type: Types{"string"}},
+			"description": "The path of the created resource.", "schema": &Schema{Type: Types{"string"}},
 		}}
 	}
 	all := object{strconv.Itoa(r.Status): success}
 	if r.HasETag {
 		success["headers"] = object{"ETag": object{
-			"description": "Stands for this answer: with it in If-None-Match, the answer is 304 while nothing changed.", "schema": &Schema{Type: Types{"string"}},
+			"description": "Identifies this version of the response. Send it in If-None-Match to get a 304 response if nothing has changed.", "schema": &Schema{Type: Types{"string"}},
 		}}
 		all[strconv.Itoa(http.StatusNotModified)] = object{"description": http.StatusText(http.StatusNotModified)}
 	}

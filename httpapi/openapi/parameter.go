@@ -19,7 +19,7 @@ const MaxPathID = 128
 func PathID(c *gin.Context, name string) (string, error) {
 	id := c.Param(name)
 	if id == "" || len(id) > MaxPathID || id == "." || id == ".." || strings.ContainsFunc(id, isInvalidIDRune) {
-		return "", directory.Errorf(directory.KindNotFound, "", "there is nothing with the id %q", truncateInput(id))
+		return "", directory.Errorf(directory.KindNotFound, "", "no resource found with ID %q", truncateInput(id))
 	}
 	return id, nil
 }
@@ -28,7 +28,7 @@ func PathID(c *gin.Context, name string) (string, error) {
 // false.
 func pathName(name string, valid bool) (string, error) {
 	if !valid {
-		return "", directory.Errorf(directory.KindNotFound, "", "there is nothing with this name")
+		return "", directory.Errorf(directory.KindNotFound, "", "no resource found with this name")
 	}
 	return name, nil
 }
@@ -60,16 +60,16 @@ func RejectUnknownParameters(r *Route, all []*Route, run Handler) Handler {
 		}
 		query, err := url.ParseQuery(c.Request.URL.RawQuery)
 		if err != nil {
-			return directory.Errorf(directory.KindInvalid, "", "the query of the address cannot be read: %v", err)
+			return directory.Errorf(directory.KindInvalid, "", "cannot parse the query string: %v", err)
 		}
 		var errs []error
 		for _, name := range slices.Sorted(maps.Keys(query)) {
 			switch {
 			case strings.HasPrefix(name, "_") || len(errs) == maxErrors:
 			case !known[name]:
-				errs = append(errs, directory.Errorf(directory.KindInvalid, truncateInput(name), "%q is not a parameter that is known here%s", truncateInput(name), r.suggestRoute(all, name)))
+				errs = append(errs, directory.Errorf(directory.KindInvalid, truncateInput(name), "unknown query parameter %q%s", truncateInput(name), r.suggestRoute(all, name)))
 			case len(slices.Compact(query[name])) > 1:
-				errs = append(errs, directory.Errorf(directory.KindInvalid, name, "%s is given twice", name))
+				errs = append(errs, directory.Errorf(directory.KindInvalid, name, "%s is specified more than once", name))
 			}
 		}
 		if len(errs) > 0 {
@@ -86,7 +86,7 @@ func (r *Route) suggestRoute(all []*Route, name string) string {
 	for _, other := range all {
 		if other.Method == r.Method && strings.HasSuffix(other.Path, "/:"+name+end) {
 			path, _ := templatePath(other.Path)
-			return "; for one there is " + r.Method + " " + path
+			return "; for a single resource, use " + r.Method + " " + path
 		}
 	}
 	return ""

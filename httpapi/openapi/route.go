@@ -45,9 +45,7 @@ var downloadSchemas = map[string]*Schema{
 }
 
 // csvDescription is the OpenAPI description of every CSV export.
-const csvDescription = "All rows that the query finds, however many; paging is passed over. CSV as of RFC 4180 in UTF-8, with the names of the JSON in its" +
-	" first line and times in UTC. A text that a spreadsheet would take for a formula, or for another number, has a ' in front, and so has one" +
-	" that begins with a ': take the first ' away to have each text as it was. A connection that ends early is a failed file."
+const csvDescription = "Returns all rows that match the query, and ignores paging parameters. The format is CSV (RFC 4180) in UTF-8, with the JSON field names in the header row and times in UTC. A value is prefixed with ' if a spreadsheet would interpret it as a formula or as a different number, or if it already starts with '. Remove the first ' to get the original value. If the connection closes early, the file is incomplete."
 
 // NewRoute returns the route for an operation. The schemas of the query, request body and response are derived from the
 // operation's types.

@@ -85,7 +85,7 @@ func (s *Schema) collectComponents(components map[string]*Schema) {
 // error is reported.
 func (s *Schema) Decode(body []byte, v any) error {
 	if !utf8.Valid(body) { // encoding/json would silently replace the invalid bytes
-		return directory.Errorf(directory.KindInvalid, "", "the body must be UTF-8")
+		return directory.Errorf(directory.KindInvalid, "", "the request body must be valid UTF-8")
 	}
 	c := validator{dec: json.NewDecoder(bytes.NewReader(body)), body: body}
 	c.dec.UseNumber()
@@ -93,14 +93,14 @@ func (s *Schema) Decode(body []byte, v any) error {
 		return err
 	}
 	if _, err := c.dec.Token(); !errors.Is(err, io.EOF) {
-		return directory.Errorf(directory.KindInvalid, "", "something follows the JSON value")
+		return directory.Errorf(directory.KindInvalid, "", "unexpected data after the JSON value")
 	}
 	if len(c.errs) > 0 {
 		return directory.JoinErrors(c.errs...)
 	}
 	if err := json.Unmarshal(append(c.normalized, body[c.copied:]...), v); err != nil {
 		// The schema allows a value that the Go type cannot hold, such as a number that is out of range.
-		return &directory.Error{Kind: directory.KindInvalid, Detail: "the body holds a value that is not allowed", Err: err}
+		return &directory.Error{Kind: directory.KindInvalid, Detail: "the request body contains an invalid value", Err: err}
 	}
 	return nil
 }
@@ -138,7 +138,7 @@ func (c *validator) nextToken() (json.Token, error) {
 }
 
 func (c *validator) syntaxError() error {
-	return directory.Errorf(directory.KindInvalid, "", "the body is not valid JSON at byte %d", c.dec.InputOffset())
+	return directory.Errorf(directory.KindInvalid, "", "the request body is not valid JSON at byte %d", c.dec.InputOffset())
 }
 
 // validateValue reads the next value and validates it against s. If s has no type, any value is accepted.
@@ -184,7 +184,7 @@ func (c *validator) validateValue(s *Schema, field string) error {
 	case json.Number:
 		number, err := token.Float64()
 		if s.Maximum > s.Minimum && (err != nil || number < float64(s.Minimum) || number > float64(s.Maximum)) {
-			c.addError(field, "%s must be %d to %d", fieldOrBody(field), s.Minimum, s.Maximum)
+			c.addError(field, "%s must be between %d and %d", fieldOrBody(field), s.Minimum, s.Maximum)
 		}
 	}
 	return nil
@@ -227,9 +227,9 @@ func (c *validator) validateObject(s *Schema, field string) error {
 		property, known := s.Properties[key]
 		switch {
 		case !known && !s.Open:
-			c.addError(truncateInput(name), "%q is not a member that is known here", truncateInput(name))
+			c.addError(truncateInput(name), "unknown field %q", truncateInput(name))
 		case seen[key]:
-			c.addError(truncateInput(name), "%s is given twice", truncateInput(name))
+			c.addError(truncateInput(name), "%s is specified more than once", truncateInput(name))
 		}
 		if !known || seen[key] {
 			property = schemaAny
@@ -311,7 +311,7 @@ func (c *validator) validateStringList(s *Schema, field string) error {
 // nil.
 func (c *validator) validateString(s *Schema, input, field string, multiple bool) []string {
 	if s.WriteOnly && new(api.Secret).UnmarshalText([]byte(input)) != nil {
-		c.addError(field, "%s is redacted: send the secret, or leave it out to keep it", fieldOrBody(field))
+		c.addError(field, "%s contains a redacted value; send the actual secret, or omit the field to keep the current one", fieldOrBody(field))
 		return nil
 	}
 	values, err := s.parseString(input, multiple)
@@ -320,7 +320,7 @@ func (c *validator) validateString(s *Schema, input, field string, multiple bool
 	case err == nil && !slices.ContainsFunc(values, tooLong):
 		return values
 	case err == nil || !multiple && tooLong(input):
-		c.addError(field, "%s is too long: at most %d bytes", fieldOrBody(field), s.MaxLength)
+		c.addError(field, "%s must be at most %d bytes", fieldOrBody(field), s.MaxLength)
 	case len(s.Enum) > 0:
 		c.addError(field, "%s must be one of %s", fieldOrBody(field), strings.Join(s.Enum, ", "))
 	default:

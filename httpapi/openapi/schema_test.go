@@ -33,7 +33,7 @@ func TestDecode_namesInvalidField(t *testing.T) {
 	}
 	var decoded api.NewConnection
 	if err := schema.Decode([]byte(`{"issuer":"x","client_id":"x","max_age":60}`), &decoded); err != nil || decoded.MaxAge != 60 {
-		t.Errorf("read %+v: %v", decoded, err)
+		t.Errorf("decoded %+v: %v", decoded, err)
 	}
 }
 
@@ -57,12 +57,12 @@ func TestDecode_reportsAllErrors(t *testing.T) {
 			reported = append(reported, other.Field)
 		}
 		if got := strings.Join(reported, " "); got != fields {
-			t.Errorf("%s: told %s, want %s", text, got, fields)
+			t.Errorf("%s: errors for %s, want %s", text, got, fields)
 		}
 	}
 	err := schema.Decode([]byte(`{"domains":[`+strings.Repeat(`1,`, 90)+`1]}`), new(api.NewConnection))
 	if dirErr, ok := errors.AsType[*directory.Error](err); !ok || len(dirErr.Also) != 19 {
-		t.Errorf("91 faults: %v", err)
+		t.Errorf("91 invalid items: %v", err)
 	}
 	for _, text := range []string{`{"client_id":7,"max_age":`, `{"client_id":7,}`, `{"issuer":{"a":[}}`} {
 		err := schema.Decode([]byte(text), new(api.NewConnection))

@@ -50,5 +50,5 @@ func rotateApplication(v *Request) (Result, error) {
 }
 
 var deleteApplicationPrompt = confirmPrompt{
-	Title: "Delete the application?", Text: "Nobody will be able to sign in to it, and its tokens become invalid at once.", Button: "Delete application",
+	Title: "Delete the application?", Text: "Users will no longer be able to sign in to it, and its tokens will become invalid immediately.", Button: "Delete application",
 }

@@ -10,8 +10,8 @@ import (
 
 var attributePages = []Page{
 	{Path: "/attributes", Title: "Attributes", File: "attributes", Group: "Settings", Requires: api.Do.ListAttributes, Show: showAttributes, Actions: map[string]Action{
-		"withhold": setWithheld(true, "Nobody gets this attribute any more.", "Nobody gets custom attributes any more."),
-		"release":  setWithheld(false, "The attribute is not withheld any more.", "Custom attributes are now withheld only if they are chosen individually."),
+		"withhold": setWithheld(true, "This attribute is now withheld.", "All custom attributes are now withheld."),
+		"release":  setWithheld(false, "This attribute is no longer withheld.", "Custom attributes are now withheld only if you select them individually."),
 	}},
 }
 
@@ -52,7 +52,7 @@ func setWithheld(add bool, attributeMessage, customMessage string) Action {
 		if add {
 			withheld = append(withheld, name)
 		} else if directory.ListsAttribute(withheld, name) {
-			return Result{Text: "The attribute stays withheld, because all custom attributes are."}, nil
+			return Result{Text: "This attribute is still withheld because all custom attributes are withheld."}, nil
 		}
 		patch, err := api.NewPatch[api.OrganizationChange](map[string][]string{"withheld_attributes": withheld})
 		if err == nil {

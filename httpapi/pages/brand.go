@@ -30,5 +30,5 @@ func removeLogo(v *Request) (Result, error) {
 }
 
 var removeBrandPrompt = confirmPrompt{
-	Title: "Remove the brand?", Text: "Pages and mails will show the brand of the region again. The logo is deleted.", Button: "Remove",
+	Title: "Remove the brand?", Text: "Pages and emails will show the region’s brand again. The logo will be deleted.", Button: "Remove",
 }

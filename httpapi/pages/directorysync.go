@@ -12,7 +12,7 @@ const groupProvider = "Identity provider"
 
 var directorySyncPages = []Page{
 	{Path: "/directory-sync", Title: "Directory sync", File: "directory-sync", Group: groupProvider, Requires: api.Do.ListScimTokens, Show: showDirectorySync, Actions: map[string]Action{
-		"request":        buttonAction(api.Do.RequestDirectorySync, Result{Text: "Directory sync was requested. You will get a mail when it has been reviewed."}),
+		"request":        buttonAction(api.Do.RequestDirectorySync, Result{Text: "Directory sync was requested. You will get an email when the request has been reviewed."}),
 		"withdraw":       buttonAction(api.Do.WithdrawDirectorySync, Result{Text: "The request was withdrawn."}),
 		"activate":       buttonAction(api.Do.ActivateDirectorySync, Result{Text: "Directory sync is enabled. Now create a token."}),
 		"create-token":   createToken,
@@ -99,7 +99,7 @@ func createToken(v *Request) (Result, error) {
 	}}, nil
 }
 
-var revokeTokenPrompt = confirmPrompt{Title: "Revoke the token?", Text: "Identity providers that use it lose access at once.", Button: "Revoke"}
+var revokeTokenPrompt = confirmPrompt{Title: "Revoke the token?", Text: "Identity providers that use it will lose access immediately.", Button: "Revoke"}
 
 func createClient(v *Request) (Result, error) {
 	client, err := runForm(v, api.Do.CreateScimClient, v.Form)

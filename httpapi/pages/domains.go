@@ -36,7 +36,7 @@ func showDomains(v *Request) (any, error) {
 
 func claimDomain(v *Request) (Result, error) {
 	domain, err := runForm(v, api.Do.ClaimDomain, v.Form)
-	return Result{Text: "%s was added. Now create the record in its DNS.", Args: []any{domain.Name}}, err
+	return Result{Text: "%s was added. Now create the DNS record to verify it.", Args: []any{domain.Name}}, err
 }
 
 func verifyDomain(v *Request) (Result, error) {
@@ -86,7 +86,7 @@ func withConfirmation(prompt confirmPrompt, action Action) Action {
 func requireSelection(field string, action Action) Action {
 	return func(v *Request) (Result, error) {
 		if !v.Form.Has(field) {
-			return Result{}, directory.Errorf(directory.KindInvalid, field, "select people first")
+			return Result{}, directory.Errorf(directory.KindInvalid, field, "select at least one person")
 		}
 		return action(v)
 	}
@@ -105,7 +105,7 @@ func confirmRemoveDomain(v *Request) (Result, error) {
 	name := v.Form.Get("domain")
 	preview, err := previewSignInChange(v, api.SignInTrial{Domain: name})
 	return Result{File: "question", Data: confirmPrompt{
-		Title: "Remove %s?", About: name, Text: "People with an address in this domain will no longer be sent to your identity provider. You can verify the domain again later.",
+		Title: "Remove %s?", About: name, Text: "People with an email address in this domain will no longer be sent to your identity provider. You can verify the domain again later.",
 		Preview: preview, Do: "remove-now", Hidden: []Value{{"domain", name}}, Button: "Remove",
 	}}, err
 }

@@ -27,7 +27,7 @@ var regionKeyPages = []Page{
 	}},
 }
 
-var revokeKeyPrompt = confirmPrompt{Title: "Revoke the key “%s”?", Text: "Programs that use it lose access at once.", Button: "Revoke"}
+var revokeKeyPrompt = confirmPrompt{Title: "Revoke the key “%s”?", Text: "Programs that use it will lose access immediately.", Button: "Revoke"}
 
 // keyToRevoke is the data for the revoke-key template.
 type keyToRevoke struct {
@@ -55,7 +55,7 @@ func confirmRevokeKey(list api.Operation[api.None, api.KeyDescendants], revoke a
 func revokeKey(revoke api.Operation[api.KeyRevocation, api.None], cascade bool) Action {
 	result := Result{Text: "The key was revoked."}
 	if cascade {
-		result = Result{Text: "The key was revoked, with the keys and links that it created."}
+		result = Result{Text: "The key and all keys and links that it created were revoked."}
 	}
 	return func(v *Request) (Result, error) {
 		_, err := runOp(v, revoke, api.KeyRevocation{Cascade: cascade}, v.Form.Get("id"))

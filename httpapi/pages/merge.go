@@ -47,7 +47,7 @@ func mergeValue[T comparable](m *mappingMerger, field string, base, mine, curren
 		return current
 	}
 	if current != base && current != mine {
-		m.conflicts = append(m.conflicts, directory.Errorf(directory.KindConflict, field, "somebody has changed this to “%s” in the meantime: submit the form again to replace it", fmt.Sprint(current)))
+		m.conflicts = append(m.conflicts, directory.Errorf(directory.KindConflict, field, "someone else changed this value to “%s” while you were editing; submit the form again to overwrite it", fmt.Sprint(current)))
 	}
 	return mine
 }

@@ -5,7 +5,7 @@ import "domicile/internal/api"
 var movePages = []Page{
 	{Path: "/move", Title: "Hosting region", File: "move", Group: "Settings", Requires: api.Do.ConsentToMove, APICall: api.Do.GetMove, Show: showMove, Actions: map[string]Action{
 		"consent": formAction(api.Do.ConsentToMove, Result{Text: "You have consented to the move."}),
-		"cancel":  buttonAction(api.Do.CancelMove, Result{Text: "The move is cancelled."}),
+		"cancel":  buttonAction(api.Do.CancelMove, Result{Text: "The move was canceled."}),
 	}},
 }
 

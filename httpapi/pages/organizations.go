@@ -40,7 +40,7 @@ func confirmSuspend(v *Request) (Result, error) {
 	preview, err := previewSignInChange(withFormOrganization(v), api.SignInTrial{Suspended: true})
 	return Result{File: "question", Data: confirmPrompt{
 		Title: "Suspend %s?", About: v.Form.Get("name"),
-		Text:    "Everybody will be signed out of all applications. Only owners will be able to sign in, and only to the console. Directory sync continues. You can lift the suspension at any time.",
+		Text:    "Everyone will be signed out of all applications. Only owners will be able to sign in, and only to the console. Directory sync continues. You can lift the suspension at any time.",
 		Preview: preview, Do: "suspend-now", Hidden: []Value{{"id", v.Form.Get("id")}}, Button: "Suspend",
 	}}, err
 }
@@ -50,7 +50,7 @@ func suspendOrganization(v *Request) (Result, error) {
 }
 
 func resumeOrganization(v *Request) (Result, error) {
-	return setSuspended(v, "false", "%s is no longer suspended. Everybody can sign in again.")
+	return setSuspended(v, "false", "%s is no longer suspended. Everyone can sign in again.")
 }
 
 func setSuspended(v *Request, value, message string) (Result, error) {

@@ -66,7 +66,7 @@ func showOverview(v *Request) (any, error) {
 		return nil, err
 	}
 	data.Steps = append(data.Steps, Step{
-		"Map groups to teams and roles", "Groups of your identity provider determine teams and roles.", access.Version > 0, v.URL("/rules"),
+		"Map groups to teams and roles", "Your identity provider’s groups determine teams and roles.", access.Version > 0, v.URL("/rules"),
 	})
 	return data, nil
 }
@@ -87,12 +87,12 @@ func (o *overviewData) checkSignIn(v *Request) error {
 	connected := slices.ContainsFunc(connections, func(c connectionDetails) bool { return c.Enabled })
 	o.Steps = append(o.Steps,
 		Step{
-			"Verify a domain", "People with an address in your domain are sent to your identity provider.",
+			"Verify a domain", "People with an email address in your domain are sent to your identity provider.",
 			slices.ContainsFunc(domains.Domains, func(d api.Domain) bool { return d.Belongs }), v.URL("/domains"),
 		},
 		Step{"Connect your identity provider", "People sign in with their work account.", connected, v.URL("/sign-in")},
 		Step{
-			"Add an emergency address", "It can be used to repair single sign-on if the identity provider fails.",
+			"Add a break-glass address", "It can be used to repair single sign-on if the identity provider fails.",
 			len(organization.BreakGlass) > 0, v.URL("/settings") + "#break_glass",
 		})
 	for _, c := range connections {
@@ -107,9 +107,9 @@ func (o *overviewData) checkSignIn(v *Request) error {
 		return err
 	case !connected || !needProvider:
 	case len(organization.BreakGlass) > 0:
-		o.warn("If your identity provider fails, nobody can sign in: the emergency address is not set up yet.", v.URL("/sign-in"))
+		o.warn("If your identity provider fails, no one will be able to sign in, because the break-glass address is not set up yet.", v.URL("/sign-in"))
 	default:
-		o.warn("If your identity provider fails, no owner can sign in. Add an emergency address.", v.URL("/settings")+"#break_glass")
+		o.warn("If your identity provider fails, no owner will be able to sign in. Add a break-glass address.", v.URL("/settings")+"#break_glass")
 	}
 	return o.checkSignInHealth(v, connections)
 }
@@ -118,7 +118,7 @@ func (o *overviewData) checkSignIn(v *Request) error {
 func (o *overviewData) checkConnection(v *Request, c *connectionDetails) {
 	pageURL := v.URL("/sign-in")
 	if c.Enabled && c.EndsSoon() {
-		o.warn("The client secret of your identity provider expires soon. Replace it, or nobody will be able to sign in.", pageURL)
+		o.warn("Your identity provider’s client secret expires soon. Replace it, or no one will be able to sign in.", pageURL)
 	}
 	if c.AlgorithmOffered != "" {
 		o.warn("Your identity provider uses a new signing algorithm, so sign-ins are refused until you accept it.", pageURL)
@@ -127,7 +127,7 @@ func (o *overviewData) checkConnection(v *Request, c *connectionDetails) {
 		o.Warnings = append(o.Warnings, Warning{"%s rejects the new client secret. Replace it before the old one expires.", c.Name, pageURL})
 	}
 	if c.Unused() {
-		o.Warnings = append(o.Warnings, Warning{"Nobody has signed in through %s yet. Test the connection.", c.Name, pageURL})
+		o.Warnings = append(o.Warnings, Warning{"No one has signed in through %s yet. Test the connection.", c.Name, pageURL})
 	}
 }
 

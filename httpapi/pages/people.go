@@ -93,7 +93,7 @@ func inviteUser(v *Request) (Result, error) {
 	if directory.KindOf(err) == directory.KindConflict {
 		matches, _ := runOp(v, api.Do.ListUsers, api.UserQuery{Named: strings.TrimSpace(v.Form.Get("email"))})
 		for _, existing := range matches.Users {
-			return Result{ConflictPath: "/people/" + existing.ID}, directory.Errorf(directory.KindConflict, "email", "%s is here already", existing.UserName)
+			return Result{ConflictPath: "/people/" + existing.ID}, directory.Errorf(directory.KindConflict, "email", "%s is already in this organization", existing.UserName)
 		}
 	}
 	return Result{Text: "%s was invited.", Args: []any{user.UserName}, Redirect: "/people/" + user.ID}, err
@@ -119,7 +119,7 @@ func confirmIfOwner(action Action) Action {
 
 var handOverPrompt = confirmPrompt{
 	Title: "Hand over to the identity provider?", Button: "Hand over",
-	Text: "They will sign in through your identity provider, and no longer with a passkey or a code by mail. People without an account there will lose access. You can then change names, addresses and groups only there. You can undo this.",
+	Text: "The selected people will sign in through your identity provider instead of with a passkey or an emailed code. Anyone without an account at the identity provider will lose access. Names, email addresses and groups can then be changed only at the identity provider. You can undo this.",
 }
 
 // convertPeople returns an action that hands the selected users over to the identity provider, or returns them to
@@ -162,7 +162,7 @@ func showRenamePreview(v *Request) (any, error) {
 
 func renameAllUsers(v *Request) (Result, error) {
 	result, err := runOp(v, api.Do.RenameUsers, api.UserRenaming{})
-	return Result{Text: "%d people now have their e-mail address as user name.", Args: []any{result.Count}, Redirect: "/people"}, err
+	return Result{Text: "%d people now have their email address as their user name.", Args: []any{result.Count}, Redirect: "/people"}, err
 }
 
 // personData is the data for a user's page.

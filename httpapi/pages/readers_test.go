@@ -32,6 +32,6 @@ func TestParserErrors_areTranslated(t *testing.T) {
 		return true
 	}, "../../text/*.go")
 	if found < 12 {
-		t.Errorf("%d texts found", found)
+		t.Errorf("found only %d messages", found)
 	}
 }

@@ -15,11 +15,11 @@ var signInChecks = []struct {
 	{"Your identity provider responds", map[string]string{
 		"provider_refused":      "Your identity provider responded with an error. See its log for details.",
 		"provider_not_assigned": "The person is not assigned to this application at your identity provider.",
-		"provider_account":      "Your identity provider refused this account: it is blocked, or a policy does not allow it.",
+		"provider_account":      "Your identity provider rejected this account because it is blocked or a policy does not allow it.",
 		"provider_consent":      "An administrator has to approve this application at your identity provider first.",
 		"provider_down":         "Your identity provider could not be reached.",
-		"provider_unreadable":   "The response did not come from your identity provider, but possibly from a firewall or proxy.",
-		"provider_busy":         "Your identity provider is too slow.",
+		"provider_unreadable":   "The response did not come from your identity provider. A firewall or proxy may have sent it.",
+		"provider_busy":         "Your identity provider took too long to respond.",
 		"response_issuer":       "The response came from a different identity provider.",
 		"other_connection":      "The response was sent to the wrong address. Correct the redirect URI at your identity provider.",
 		"connection_changed":    "The connection was changed during the sign-in.",
@@ -30,10 +30,10 @@ var signInChecks = []struct {
 	}},
 	{"It accepts our client ID and secret", map[string]string{
 		"exchange_refused":      "Your identity provider refused to complete the sign-in. Check that the redirect URI there matches ours.",
-		"client_secret_refused": "Your identity provider rejects the client secret. Enter the correct one, or choose another authentication method.",
+		"client_secret_refused": "Your identity provider rejected the client secret. Enter the correct secret, or choose another authentication method.",
 		"client_secret_expired": "The client secret has expired. Create a new one at your identity provider, and enter it here.",
 		"code_spent":            "Your identity provider rejected the first of two secrets. Try again, and remove the old one when sign-in works.",
-		"no_signing_key":        "The region has no key yet. Try again in a minute.",
+		"no_signing_key":        "The region has no signing key yet. Try again in a minute.",
 	}},
 	{"Its ID token is valid", map[string]string{
 		"token_algorithm":         "The token uses a signing algorithm that is not supported. Choose RS256 or ES256 at your identity provider.",
@@ -45,25 +45,25 @@ var signInChecks = []struct {
 		"token_audience": notVerified, "token_nonce": notVerified, "token_subject": notVerified, "token_hash": notVerified,
 	}},
 	{"The account belongs to a person here", map[string]string{
-		"not_provisioned":   "No person here matches this account. Assign the person to directory sync, or compare names and addresses.",
+		"not_provisioned":   "No person here matches this account. Assign the person to directory sync, or check that the user name and email address match.",
 		"suspended":         suspendedOrganization,
 		"inactive":          "The person is deactivated. Activate them at your identity provider.",
-		"link_conflict":     "The person with this name or address signs in with a different account.",
+		"link_conflict":     "The person with this user name or email address signs in with a different account.",
 		"foreign_account":   "The account does not belong to any of your domains.",
-		"newcomer_taken":    "Somebody else here has this name or address.",
-		"newcomer_email":    "Your identity provider does not confirm that the address is verified.",
-		"newcomer_domain":   "The address is not in a verified domain of this connection.",
-		"newcomer_reserved": "Emergency addresses and the root account sign in with a code or passkey, not through the identity provider. To give the root account’s address to a person, the root user first changes it at /account/keys, or asks the operator.",
-		"userinfo":          "Your identity provider did not send the person’s e-mail address. Add it to the ID token there.",
+		"newcomer_taken":    "Another person already has this user name or email address.",
+		"newcomer_email":    "Your identity provider did not confirm that the email address is verified.",
+		"newcomer_domain":   "The email address is not in a verified domain of this connection.",
+		"newcomer_reserved": "Break-glass accounts and the root user sign in with a code or passkey, not through the identity provider. To use the root user’s email address for another person, the root user must first change it at /account/keys, or ask the operator to do so.",
+		"userinfo":          "Your identity provider did not send the person’s email address. Configure it to include the address in the ID token.",
 		"userinfo_subject":  "Your identity provider sent data about two different people.",
 	}},
 	{"The person signs in without an identity provider", map[string]string{
 		"code_wrong": wrongCode, "recovery_wrong": wrongCode, "too_many_tries": wrongCode,
 		"passkey_refused": wrongPasskey, "passkey_unknown": wrongPasskey,
 		"passkey_cloned":    "The passkey may have been copied. Remove it.",
-		"not_allowed":       "This address is not allowed to sign in without the identity provider.",
+		"not_allowed":       "This email address is not allowed to sign in without the identity provider.",
 		"setup_link":        "The setup link was already used, or has expired.",
-		"mail_limited":      "Too many codes were mailed to this address.",
+		"mail_limited":      "Too many codes were sent to this email address.",
 		"mail_unavailable":  "The code could not be sent.",
 		"challenge_missing": tookTooLong, "challenge_invalid": tookTooLong, "challenge_expired": tookTooLong,
 	}},
@@ -73,8 +73,8 @@ const (
 	suspendedOrganization = "The operator of the service has suspended the organization."
 
 	tookTooLong  = "The sign-in took too long, or was started in another tab. You don’t need to do anything."
-	notVerified  = "The response of your identity provider could not be verified. Check its token settings."
-	wrongCode    = "The code was wrong."
+	notVerified  = "The response from your identity provider could not be verified. Check its token settings."
+	wrongCode    = "The code was incorrect."
 	wrongPasskey = "The passkey was not accepted."
 )
 
@@ -85,7 +85,7 @@ func explainRefusal(reason string) string {
 			return explanation
 		}
 	}
-	return "An error occurred on our side. The operator of the service can look it up by the reference."
+	return "An error occurred on our side. The operator of the service can look it up using the reference."
 }
 
 // isTransientRefusal reports whether a refusal requires no action from an administrator, for example because the user

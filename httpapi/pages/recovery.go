@@ -74,12 +74,12 @@ func (v *Request) inRegionScope() *Request {
 
 func recoverOrganization(v *Request) (Result, error) {
 	if !v.Form.Has("parts") { // the API would treat an empty list as all parts
-		return Result{}, directory.Errorf(directory.KindInvalid, "parts", "tick first what to restore")
+		return Result{}, directory.Errorf(directory.KindInvalid, "parts", "select what to restore")
 	}
 	result, err := runForm(v, api.Do.RecoverOrganization, v.Form)
 	done := Result{Text: "%d changes were made.", Args: []any{result.Done}}
 	if result.Left > 0 {
-		done = Result{Text: "%d changes were made. %d are left: restore again to continue.", Args: []any{result.Done, result.Left}}
+		done = Result{Text: "%d changes were made and %d remain. Restore again to continue.", Args: []any{result.Done, result.Left}}
 	}
 	if result.Undo != "" {
 		undo := url.Values{"exactly": {"true"}, "backup": {result.Undo}, "also": result.UndoAlso[:min(len(result.UndoAlso), maxUndoChoices)]}

@@ -36,11 +36,11 @@ func TestAPIErrors_areTranslated(t *testing.T) {
 		"../../fsm/access.go", "../../fsm/invitation.go", "../../fsm/lifecycle.go", "../../fsm/lossrestore.go", "../../fsm/owner.go", "../../fsm/role.go", "../../fsm/root.go",
 		"../../fsm/settings.go", "../../fsm/team.go", "../../fsm/user.go", "../../fsm/webhook.go")
 	if found < 200 {
-		t.Errorf("%d refusals found", found)
+		t.Errorf("found only %d error messages", found)
 	}
 	for _, format := range unused {
 		if format != "" {
-			t.Errorf("nothing says %q any more", format)
+			t.Errorf("%q is no longer used; remove it from unreachableFromForms", format)
 		}
 	}
 }
@@ -86,40 +86,40 @@ func formatFromExpr(n ast.Expr) (string, bool) {
 // valid values or has no such field.
 var unreachableFromForms = []string{
 	"%s", // passes on a message from another package
-	"%s belongs to the SCIM standard",
-	"a right has 1 to %d characters",
-	"a schema has at most %d bytes",
+	"%s is reserved by the SCIM standard",
+	"a permission name must be 1 to %d characters long",
+	"a schema must be at most %d bytes",
 	"auth_method must be client_secret_basic, client_secret_post or private_key_jwt",
 	"delete_policy must be delete or deactivate",
-	"expires_at must not be after the end of the key that asks",
-	"id %s is taken",
-	"id must be %q, as in the address",
+	"expires_at must not be later than the expiry of the API key used for this request",
+	"ID %s is already in use",
+	"id must be %q, as in the URL",
 	"id must be a URN of at most %d characters",
 	"mode must be auto or manual",
 	"new_scim must be off, requested, approved or active",
-	"only a role in a team can be overridden",
-	"only the operator may open the console, and no key",
-	"page_token must be the next_page_token of an earlier answer",
+	"only team roles can be overridden",
+	"an API key cannot create a console link; use the operator token",
+	"page_token must be the next_page_token of a previous response",
 	"prompt must be empty, login, consent or select_account",
 	"resource must be User or Group",
 	"response_mode must be query or form_post",
-	"say one change: require_sso, disable_request, disable_connection, delete_domain or suspended",
-	"say which version of the request was reviewed",
+	"specify exactly one of require_sso, disable_request, disable_connection, delete_domain or suspended",
+	"version is required; specify the version of the request that was reviewed",
 	"scim must be off, requested, approved or active",
 	"scim_profile must be interop, strict or entra",
-	"team %s exists",
-	"the default role is member, administrator or owner",
-	"the key that asks has not the right %s, and cannot give it",
-	"the organization has no credentials %q",
-	"the role in a team is member or administrator",
-	"the schema cannot be read",
-	"there is no SCIM state %d",
-	"there is no key of kind %d",
-	"there is no source %d",
-	"this is no key of the region, or it was revoked, or its time is over",
-	"this key has not the right %s",
-	"this key is limited to some organizations, and this is about the region",
-	"this would create or change an owner: the key needs the right owners:write",
-	"to must name a node",
+	"team %s already exists",
+	"the default role must be member, administrator or owner",
+	"this API key lacks the %s permission and cannot grant it",
+	"credentials %q not found",
+	"a team role must be member or administrator",
+	"the schema cannot be parsed",
+	"unknown SCIM state %d",
+	"unknown key kind %d",
+	"invalid source %d",
+	"the API key or link is invalid, revoked or expired, or belongs to another region",
+	"this API key lacks the %s permission",
+	"this API key is limited to specific organizations and cannot perform operations on the region",
+	"this request would create or change an owner, which requires an API key with the owners:write permission",
+	"to must be the ID or name of a node",
 	"users cannot be converted to source %d",
 }

@@ -119,17 +119,17 @@ var confirmRemoveNode = confirmPrompt{
 
 var confirmEndQuiet = confirmPrompt{
 	Title: "Leave quiet mode?", Button: "Leave quiet mode",
-	Text: "Mails, webhooks and logouts will be sent to real people and applications. Do not do this in a drill.",
+	Text: "Emails, webhooks and logouts will be sent to real people and applications. Do not do this in a drill.",
 }
 
 var confirmEndQuietAndDiscard = confirmPrompt{
-	Title: "Leave quiet mode?", Button: "Discard waiting messages and leave quiet mode",
-	Text: "Waiting mails and logouts will be discarded. Webhooks get all events, because applications rely on them.",
+	Title: "Leave quiet mode?", Button: "Discard queued messages and leave quiet mode",
+	Text: "Queued emails and logouts will be discarded. Webhooks still receive all events, because applications rely on them.",
 }
 
 func endQuiet(v *Request) (Result, error) {
 	_, err := runOp(v, api.Do.EndQuiet, api.EndQuiet{Drop: v.Form.Get("do") == "loud-drop"})
-	return Result{Text: "The region now sends mails, webhooks and logouts."}, err
+	return Result{Text: "The region now sends emails, webhooks and logouts."}, err
 }
 
 func allowMember(v *Request) (Result, error) {

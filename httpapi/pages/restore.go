@@ -86,7 +86,7 @@ func showLoss(v *Request) (any, error) {
 }
 
 var confirmRestoreAll = confirmPrompt{
-	Title: "Restore access for everybody?", Button: "Restore all",
+	Title: "Restore access for everyone?", Button: "Restore all",
 	Text: "This restores all lost group memberships, teams and roles, including those that were removed on purpose. You can undo it.",
 }
 
@@ -101,7 +101,7 @@ func restoreStep(v *Request) (Result, error) {
 	for name, field := range map[string]**time.Time{"since": &in.Since, "until": &in.Until} {
 		parsed, err := time.Parse(time.RFC3339Nano, v.Form.Get(name))
 		if err != nil {
-			return Result{}, directory.Errorf(directory.KindInvalid, name, "this is not a time")
+			return Result{}, directory.Errorf(directory.KindInvalid, name, "invalid timestamp")
 		}
 		*field = &parsed
 	}

@@ -315,7 +315,7 @@ func readDraft(v *Request) (in mappingDraft, conflict, err error) {
 	switch {
 	case v.Form.Has("draft"):
 		if json.Unmarshal([]byte(v.Form.Get("draft")), &in) != nil { // the content is validated when the mappings are previewed or applied
-			return in, nil, directory.Errorf(directory.KindInvalid, "draft", "the draft of the rules cannot be read")
+			return in, nil, directory.Errorf(directory.KindInvalid, "draft", "the draft of the group mappings is malformed")
 		}
 	case v.Form.Has("mode"):
 		if in.AccessFields, err = openapi.ReadForm[api.AccessFields](removeDroppedRows(v.Form)); err != nil {
@@ -331,7 +331,7 @@ func readDraft(v *Request) (in mappingDraft, conflict, err error) {
 		in.Version = current.Version
 		earlier, err := findMappingVersion(v, v.Query.Get("version"))
 		if err == nil && earlier == nil {
-			err = directory.Errorf(directory.KindNotFound, "", "these rules are not kept any more")
+			err = directory.Errorf(directory.KindNotFound, "", "this version of the group mappings is no longer available")
 		}
 		if err != nil {
 			return in, nil, err
@@ -349,7 +349,7 @@ func readDraft(v *Request) (in mappingDraft, conflict, err error) {
 	}
 	merger := mappingMerger{}
 	in.AccessFields, in.Version = merger.merge(base, &in.AccessFields, &current.AccessFields), current.Version
-	conflict = directory.Errorf(directory.KindConflict, "", "somebody has changed the mappings in the meantime. Their changes were merged into yours: review them, then continue")
+	conflict = directory.Errorf(directory.KindConflict, "", "someone else changed the mappings while you were editing. Their changes were merged into yours. Review them before you continue")
 	return in, directory.JoinErrors(append([]error{conflict}, merger.conflicts...)...), nil
 }
 

@@ -19,7 +19,7 @@ var signInPages = []Page{
 		"drop-secret":    buttonAction(api.Do.DropPreviousSecret, Result{Text: "The old secret was removed."}, "connection"),
 		"algorithm":      formAction(api.Do.PinAlgorithm, Result{Text: "The signing algorithm was accepted."}, "connection"),
 		"mail-setup":     sendEnrollmentLink,
-		"stop-requiring": buttonAction(api.Do.StopRequiringSSO, Result{Text: "Invited people can sign in with a code by mail or a passkey again."}),
+		"stop-requiring": buttonAction(api.Do.StopRequiringSSO, Result{Text: "Invited people can sign in with an emailed code or a passkey again."}),
 		"test":           testConnection, "disable": confirmDisableConnection, "disable-now": disableConnection,
 		"enable": buttonAction(api.Do.EnableConnection, Result{Text: "The connection was enabled again."}, "connection"),
 	}},
@@ -29,11 +29,11 @@ var signInPages = []Page{
 	{Path: "/requests/:id", Title: "Connection request", File: "request", Group: noMenu, Requires: api.Do.GetConnectionRequest, CallsExternalHost: true, Show: showRequest, Actions: map[string]Action{
 		"edit": editRequest, "check": checkRequest, "test": testRequest,
 		"delete":   buttonAction(api.Do.DeleteConnectionRequest, Result{Text: "The request was deleted.", Redirect: "/sign-in"}),
-		"submit":   formAction(api.Do.SubmitConnectionRequest, Result{Text: "The request was submitted. You will get a mail when it has been reviewed."}),
+		"submit":   formAction(api.Do.SubmitConnectionRequest, Result{Text: "The request was submitted. You will receive an email when it has been reviewed."}),
 		"withdraw": formAction(api.Do.WithdrawConnectionRequest, Result{Text: "The request was withdrawn. You can edit it."}),
 		"activate": activateRequest,
 		"approve":  formAction(api.Do.ApproveConnectionRequest, Result{Text: "The request was approved. An owner can now enable it."}),
-		"return":   formAction(api.Do.ReturnConnectionRequest, Result{Text: "The owner was asked for changes."}),
+		"return":   formAction(api.Do.ReturnConnectionRequest, Result{Text: "The owner was asked to make changes."}),
 		"disable":  confirmDisableConnection, "disable-now": disableConnection,
 		"enable": formAction(api.Do.EnableConnectionRequest, Result{Text: "The connection was enabled again."}),
 	}},
@@ -206,7 +206,7 @@ func confirmDisableConnection(v *Request) (Result, error) {
 	}
 	preview, err := previewSignInChange(v, api.SignInTrial{Connection: id})
 	return Result{File: "question", Data: confirmPrompt{
-		Title: "Disable %s?", About: connection.Name, Text: "Nobody can sign in through it until you enable it again.",
+		Title: "Disable %s?", About: connection.Name, Text: "No one can sign in through this connection until you enable it again.",
 		Preview: preview, Do: "disable-now", Hidden: []Value{{"connection", id}}, Button: "Disable",
 	}}, err
 }
@@ -225,9 +225,9 @@ func testConnection(v *Request) (Result, error) {
 func replaceSecret(v *Request) (Result, error) {
 	changed, err := runForm(v, api.Do.RotateSecret, v.Form, v.Form.Get("connection"))
 	if changed.Refused {
-		return Result{Text: "Your identity provider rejects the new secret. The old one still works. Replace the new secret, or wait until it is active there."}, err
+		return Result{Text: "Your identity provider rejected the new secret. The old one still works. Replace the new secret, or wait until your identity provider activates it."}, err
 	}
-	return Result{Text: "The new secret is now used. The old one stays valid until you remove it."}, err
+	return Result{Text: "The new secret is now in use. The old one remains valid until you remove it."}, err
 }
 
 // connectData is the template data of the page that connects an identity provider. The page has a setup guide and a
@@ -322,7 +322,7 @@ func createRequest(v *Request) (Result, error) {
 		requests, _ := pendingRequests(v)
 		for _, other := range requests {
 			if other.Connection == v.Form.Get("connection") {
-				return Result{ConflictPath: "/requests/" + other.ID}, directory.Errorf(directory.KindConflict, "", "a change of this connection is under way already: go on with that one")
+				return Result{ConflictPath: "/requests/" + other.ID}, directory.Errorf(directory.KindConflict, "", "this connection already has a pending change; continue with that request")
 			}
 		}
 	}
@@ -406,7 +406,7 @@ func activateRequest(v *Request) (Result, error) {
 	missing, shadowedBy := strings.Join(connectionRequestData{ConnectionRequest: request}.Missing(), ", "), shadowingConnection(connections.Connections, request.Connection)
 	switch {
 	case request.Refused:
-		return Result{Text: "The connection is enabled, but your identity provider rejects this client ID or secret. Check them there."}, err
+		return Result{Text: "The connection is enabled, but your identity provider rejected the client ID or secret. Check both at your identity provider."}, err
 	case missing != "":
 		return Result{Text: "The connection is enabled. It will be used when these domains are verified: %s.", Args: []any{missing}}, err
 	case shadowedBy != "":

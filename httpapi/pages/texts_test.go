@@ -30,11 +30,11 @@ func TestProviderGuides_areCompleteAndTranslated(t *testing.T) {
 		}
 		for _, field := range p.SignIn.Enter {
 			if setup.Address(field.Value) == "" {
-				t.Errorf("%s: %q has no address", p.ID, field.Field)
+				t.Errorf("%s: field %q has no URL", p.ID, field.Field)
 			}
 		}
 		if _, err := time.Parse(time.DateOnly, p.Checked); err != nil || p.SignIn.Open == "" || p.Sync.Base == "" || p.Sync.Token == "" {
-			t.Errorf("%s is not complete: %v", p.ID, err)
+			t.Errorf("%s: guide is incomplete: %v", p.ID, err)
 		}
 	}
 }
@@ -46,7 +46,7 @@ func TestAudit_eventsAndFieldsHaveLabels(t *testing.T) {
 		for _, expr := range auditEventCandidates(n) {
 			if text, ok := uitest.StringConstant(expr); ok && event.MatchString(text) {
 				if found++; auditEvents[text] == "" {
-					t.Errorf("%s: %s has no words", pos, text)
+					t.Errorf("%s: audit event %s has no description", pos, text)
 				}
 			}
 		}
@@ -55,7 +55,7 @@ func TestAudit_eventsAndFieldsHaveLabels(t *testing.T) {
 				for _, change := range list.Elts {
 					field, _ := uitest.StringConstant(change.(*ast.CompositeLit).Elts[0])
 					if found++; english.Label(field) == field {
-						t.Errorf("%s: %s has no words", pos, field)
+						t.Errorf("%s: field %s has no label", pos, field)
 					}
 				}
 			}
@@ -63,7 +63,7 @@ func TestAudit_eventsAndFieldsHaveLabels(t *testing.T) {
 		return true
 	}, "../../fsm/*.go")
 	if found < 60 {
-		t.Errorf("%d words found", found)
+		t.Errorf("found only %d audit events and fields", found)
 	}
 }
 

@@ -146,4 +146,4 @@ func sendTestEvent(op api.Operation[api.None, api.Delivery]) Action {
 	}
 }
 
-var confirmDeleteWebhook = confirmPrompt{Title: "Delete the webhook?", Text: "No more events are sent to its address.", Button: "Delete"}
+var confirmDeleteWebhook = confirmPrompt{Title: "Delete the webhook?", Text: "Events will no longer be sent to its URL.", Button: "Delete"}

@@ -37,8 +37,8 @@ func LocalPage(refusal *local.Refusal) Page {
 	case local.ClassUndoLink:
 		return Page{http.StatusNotFound, ui.Message{
 			Tone: ui.ToneNotice, Heading: "This link is no longer valid",
-			Text:   "It was already used, is older than a week, is incomplete, or the operator has changed the address since.",
-			Advice: "If somebody else has taken over the root account, tell the operator of this service, or another owner of your organization, at once.",
+			Text:   "It was already used, is older than a week, or is incomplete, or the operator has changed the address since it was sent.",
+			Advice: "If someone else has taken over the root account, contact the operator of this service or another owner of your organization immediately.",
 			Action: "Go to sign-in", Link: pathLogin,
 		}}
 	case local.ClassNotLocal:
@@ -56,12 +56,12 @@ func LocalPage(refusal *local.Refusal) Page {
 	case local.ClassUnavailable:
 		return Page{http.StatusServiceUnavailable, ui.Message{
 			Tone: ui.ToneTrouble, Heading: "Sign-in is temporarily unavailable",
-			Text: "The service cannot respond right now. This usually takes a few seconds.", Action: "Try again",
+			Text: "The service cannot respond right now. Try again in a few seconds.", Action: "Try again",
 		}}
 	default:
 		return Page{http.StatusInternalServerError, ui.Message{
 			Tone: ui.ToneTrouble, Heading: "Something went wrong on our side",
-			Text: "Nothing was changed. We can look up the error by the reference below.", Action: "Try again",
+			Text: "Nothing was changed. We can use the reference below to look up the error.", Action: "Try again",
 		}}
 	}
 }

@@ -31,7 +31,7 @@ func SignInPage(refusal *oidc.Refusal) Page {
 	case refusal.Reason == oidc.ReasonProviderAccount:
 		return Page{http.StatusForbidden, ui.Message{
 			Tone: ui.ToneNotice, Heading: "Your identity provider refused the sign-in",
-			Text:   "Your account there may be blocked, or a policy of your organization does not allow this sign-in.",
+			Text:   "Your account at the identity provider may be blocked, or a policy of your organization may not allow this sign-in.",
 			Advice: "Contact your administrator with the reference below.",
 			Action: "Try again",
 		}}
@@ -45,21 +45,21 @@ func SignInPage(refusal *oidc.Refusal) Page {
 	case refusal.Reason == oidc.ReasonClientSecret || refusal.Reason == oidc.ReasonClientSecretExpired:
 		return Page{http.StatusForbidden, ui.Message{
 			Tone: ui.ToneTrouble, Heading: "Your administrator must fix single sign-on",
-			Text:   "Your identity provider rejects our client secret: it was replaced, or has expired.",
+			Text:   "Your identity provider rejected our client secret. The secret was replaced or has expired.",
 			Advice: "Contact your administrator with the reference below.",
 			Action: "Try again",
 		}}
 	case refusal.Provider == "access_denied" && refusal.Reason == oidc.ReasonProviderRefused:
 		return Page{http.StatusForbidden, ui.Message{
 			Tone: ui.ToneNotice, Heading: "Sign-in was not completed",
-			Text:   "Your identity provider reported that access was denied or that the sign-in was cancelled.",
+			Text:   "Your identity provider reported that access was denied or that the sign-in was canceled.",
 			Advice: "If you did not cancel the sign-in, ask your administrator whether this application is assigned to you.",
 			Action: "Try again",
 		}}
 	case refusal.Reason == oidc.ReasonProviderRefused:
 		return Page{http.StatusForbidden, ui.Message{
 			Tone: ui.ToneTrouble, Heading: "Your identity provider could not sign you in",
-			Text:   "It responded with an error.",
+			Text:   "Your identity provider responded with an error.",
 			Advice: "Try again in a moment. If the problem persists, contact your administrator with the reference below.",
 			Action: "Try again",
 		}}
@@ -81,7 +81,7 @@ func SignInPage(refusal *oidc.Refusal) Page {
 func suspendedPage() Page {
 	return Page{http.StatusForbidden, ui.Message{
 		Tone: ui.ToneNotice, Heading: "Your organization is suspended",
-		Text:   "Nobody in your organization can use this service at the moment. Your account and your data are not deleted.",
+		Text:   "No one in your organization can use this service at the moment. Your account and your data have not been deleted.",
 		Advice: "Contact an owner of your organization. Only the operator of this service can lift the suspension.",
 		Action: "Back to sign-in", Link: pathLogin,
 	}}
@@ -127,7 +127,7 @@ func pageForClass(class oidc.Class) Page {
 	case oidc.ClassProvider:
 		return Page{http.StatusForbidden, ui.Message{
 			Tone: ui.ToneTrouble, Heading: "We could not verify your identity provider’s response",
-			Text:   "You were not signed in. Your administrator may need to check the settings of the connection.",
+			Text:   "You were not signed in. Your administrator may need to check the connection settings.",
 			Advice: "Try again. If the problem persists, contact your administrator with the reference below.",
 			Action: "Try again",
 		}}
@@ -141,12 +141,12 @@ func pageForClass(class oidc.Class) Page {
 	case oidc.ClassUnavailable:
 		return Page{http.StatusServiceUnavailable, ui.Message{
 			Tone: ui.ToneTrouble, Heading: "Sign-in is temporarily unavailable",
-			Text: "The service cannot complete your sign-in right now. This usually takes a few seconds.", Action: "Try again",
+			Text: "The service cannot complete your sign-in right now. Try again in a few seconds.", Action: "Try again",
 		}}
 	default:
 		return Page{http.StatusInternalServerError, ui.Message{
 			Tone: ui.ToneTrouble, Heading: "Something went wrong on our side",
-			Text: "You were not signed in. We can look up the error by the reference below.", Action: "Try again",
+			Text: "You were not signed in. We can use the reference below to look up the error.", Action: "Try again",
 		}}
 	}
 }

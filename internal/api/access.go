@@ -9,24 +9,24 @@ import (
 // AccessOperations are the operations on group mappings and manual role assignments.
 type AccessOperations struct {
 	GetAccess          Operation[None, Access]                        `call:"GET /organizations/:id/access" may:"administrator teams:read" doc:"Get an organization's group mappings"`
-	PreviewAccess      Operation[AccessTrial, AccessPreview]          `call:"POST /organizations/:id/access/preview" may:"administrator teams:read" doc:"Preview who would gain or lose access with other group mappings" is:"large" more:"Nothing is changed. The people come by page; the counts are those of all."`
-	PutAccess          Operation[AccessChange, Access]                `call:"PUT /organizations/:id/access" may:"administrator teams:write" doc:"Apply previewed group mappings" is:"large refuses=409" more:"Wants the digest of their preview, and is refused where they would change something else by now: the problem has the present preview."`
-	TakeOverGroups     Operation[TakeOver, Access]                    `call:"POST /organizations/:id/access/take-over" may:"administrator teams:write" doc:"Assign the mappings of deleted groups to new groups of the same name" more:"For an identity provider that deletes a group and makes it again without its externalId."`
-	ListAccessVersions Operation[None, AccessVersions]                `call:"GET /organizations/:id/access/versions" may:"administrator teams:read" doc:"List earlier group mappings that can be restored, newest first" is:"refuses=404" more:"Putting some back is a change like any other: preview them, then put them."`
-	ListGroups         Operation[GroupQuery, Groups]                  `call:"GET /organizations/:id/groups" may:"administrator teams:read" doc:"List the groups that the identity provider sent, and what each leads to"`
-	DeleteGroup        Operation[None, None]                          `call:"DELETE /organizations/:id/groups/:group" may:"administrator teams:write" doc:"Delete a group that an identity provider left behind" is:"refuses=409" more:"Refused unless SCIM is off."`
-	GetUserAccess      Operation[None, UserAccess]                    `call:"GET /organizations/:id/users/:user/access" may:"administrator teams:read" doc:"Tell a user's roles and teams, and why the user has each"`
-	ExplainUserAccess  Operation[ExplanationQuery, AccessExplanation] `call:"GET /organizations/:id/users/:user/access/explanation" may:"administrator teams:read" doc:"Tell why a user has one role or team, or why not"`
-	ListRolesToGive    Operation[None, Roles]                         `call:"GET /organizations/:id/roles" may:"administrator teams:read" doc:"List the roles that people can be given beside owner and administrator"`
-	GiveRole           Operation[RoleGiven, UserAccess]               `call:"PUT /organizations/:id/users/:user/roles/:role" may:"administrator teams:write" doc:"Give a user a role in the organization by hand" more:"owner, administrator, or a role of the region. Of owner and administrator a user is given one."`
-	TakeRole           Operation[None, None]                          `call:"DELETE /organizations/:id/users/:user/roles/:role" may:"administrator teams:write" doc:"Take back a role that a user was given by hand"`
+	PreviewAccess      Operation[AccessTrial, AccessPreview]          `call:"POST /organizations/:id/access/preview" may:"administrator teams:read" doc:"Preview who would gain or lose access with other group mappings" is:"large" more:"This is a dry run. The list of users is paginated, but the counts cover all users."`
+	PutAccess          Operation[AccessChange, Access]                `call:"PUT /organizations/:id/access" may:"administrator teams:write" doc:"Apply previewed group mappings" is:"large refuses=409" more:"Requires the digest from the preview of these mappings. If the mappings would now have a different effect, the request is rejected and the error includes a new preview."`
+	TakeOverGroups     Operation[TakeOver, Access]                    `call:"POST /organizations/:id/access/take-over" may:"administrator teams:write" doc:"Assign the mappings of deleted groups to new groups of the same name" more:"Use this if the identity provider deleted a group and re-created it without its externalId."`
+	ListAccessVersions Operation[None, AccessVersions]                `call:"GET /organizations/:id/access/versions" may:"administrator teams:read" doc:"List earlier group mappings that can be restored, newest first" is:"refuses=404" more:"To restore a version, preview and apply it like any other change."`
+	ListGroups         Operation[GroupQuery, Groups]                  `call:"GET /organizations/:id/groups" may:"administrator teams:read" doc:"List the groups from the identity provider, with their teams and roles"`
+	DeleteGroup        Operation[None, None]                          `call:"DELETE /organizations/:id/groups/:group" may:"administrator teams:write" doc:"Delete a group that an identity provider left behind" is:"refuses=409" more:"Allowed only while SCIM is off."`
+	GetUserAccess      Operation[None, UserAccess]                    `call:"GET /organizations/:id/users/:user/access" may:"administrator teams:read" doc:"Get a user's roles and teams, with the reason for each"`
+	ExplainUserAccess  Operation[ExplanationQuery, AccessExplanation] `call:"GET /organizations/:id/users/:user/access/explanation" may:"administrator teams:read" doc:"Explain why a user does or does not have a role or team"`
+	ListRolesToGive    Operation[None, Roles]                         `call:"GET /organizations/:id/roles" may:"administrator teams:read" doc:"List the roles that can be assigned in addition to owner and administrator"`
+	GiveRole           Operation[RoleGiven, UserAccess]               `call:"PUT /organizations/:id/users/:user/roles/:role" may:"administrator teams:write" doc:"Manually assign an organization role to a user" more:"The role is owner, administrator, or a role defined in the region. A user can be assigned either owner or administrator, but not both."`
+	TakeRole           Operation[None, None]                          `call:"DELETE /organizations/:id/users/:user/roles/:role" may:"administrator teams:write" doc:"Remove a manually assigned role from a user"`
 }
 
 // AccessFields defines how the identity provider's groups are mapped to teams and roles.
 type AccessFields struct {
-	Mode         string       `json:"mode" is:"enum=auto|manual" doc:"Auto makes a team of each group that passes the filter; manual leads groups to teams that were made by hand. The rules of the other mode are kept and do not count."`
-	Waiting      bool         `json:"waiting" doc:"Groups are received and give nothing, until this is false: for a first connection."`
-	OwnerByGroup bool         `json:"owner_by_group" label:"owner by group" doc:"Groups may make people owners."`
+	Mode         string       `json:"mode" is:"enum=auto|manual" doc:"In auto mode, a team is created for each group that matches the filter. In manual mode, groups are mapped to manually created teams. The mappings of the inactive mode are kept but have no effect."`
+	Waiting      bool         `json:"waiting" doc:"Whether the group mappings are on hold. While true, groups are synced but grant no access. Useful when connecting for the first time."`
+	OwnerByGroup bool         `json:"owner_by_group" label:"owner by group" doc:"Whether groups can grant the owner role."`
 	Auto         AutoAccess   `json:"auto"`
 	Manual       ManualAccess `json:"manual"`
 	Guard        Guard        `json:"guard"`
@@ -34,79 +34,79 @@ type AccessFields struct {
 
 // Guard holds the thresholds for the alert that is sent when the identity provider removes access from many users.
 type Guard struct {
-	_ struct{} `is:"partial" doc:"Owner and operator get a mail when more than so many people, and more than so many percent of those whom the identity provider manages, lose a place in a group or their account within the window. It happens all the same, and what was lost can be restored."`
+	_ struct{} `is:"partial" doc:"Thresholds for the access loss alert. Owners and the operator are notified by email if the number of users who lose a group membership or their account within the window exceeds both thresholds. The changes are still applied, and the lost access can be restored."`
 
-	People  int   `json:"people" is:"min=0 max=500000" doc:"0 is the default, 10."`
-	Percent int   `json:"percent" is:"min=0 max=100" doc:"0 is the default, 10; with 100 there is no mail."`
-	Window  int64 `json:"window" is:"seconds max=86400" doc:"Seconds, a minute to a day; 0 is the default, an hour."`
+	People  int   `json:"people" is:"min=0 max=500000" doc:"The threshold as a number of users. 0 selects the default, 10."`
+	Percent int   `json:"percent" is:"min=0 max=100" doc:"The threshold as a percentage of the users that the identity provider manages. 0 selects the default, 10. 100 disables the alert."`
+	Window  int64 `json:"window" is:"seconds max=86400" doc:"The time window in seconds, from one minute to one day. 0 selects the default, one hour."`
 }
 
 // AutoAccess holds the group mappings for auto mode.
 type AutoAccess struct {
-	_ struct{} `is:"partial" doc:"The rules of auto mode."`
+	_ struct{} `is:"partial" doc:"The group mappings for auto mode."`
 
-	DefaultRole string      `json:"default_role" is:"enum=member|administrator|owner" doc:"What everybody is in the organization at least."`
-	Filter      []string    `json:"filter" is:"items=5000 length=200 text=name" doc:"Names of the groups that make teams, in any letter case; * stands for any text. None: every group."`
-	TeamRole    string      `json:"team_role" is:"enum=member|administrator" doc:"What a group's members are in its team."`
+	DefaultRole string      `json:"default_role" is:"enum=member|administrator|owner" doc:"The minimum role of every user in the organization."`
+	Filter      []string    `json:"filter" is:"items=5000 length=200 text=name" doc:"The names of the groups to create teams for. Matching is case-insensitive, and * matches any text. If empty, all groups match."`
+	TeamRole    string      `json:"team_role" is:"enum=member|administrator" doc:"The role that a group's members have in the group's team."`
 	Roles       []GroupRole `json:"roles" is:"items=10000"`
 }
 
 // ManualAccess holds the group mappings for manual mode.
 type ManualAccess struct {
-	_ struct{} `is:"partial" doc:"The rules of manual mode."`
+	_ struct{} `is:"partial" doc:"The group mappings for manual mode."`
 
-	DefaultRole string      `json:"default_role" is:"enum=member|administrator|owner" doc:"What everybody is in the organization at least."`
+	DefaultRole string      `json:"default_role" is:"enum=member|administrator|owner" doc:"The minimum role of every user in the organization."`
 	Roles       []GroupRole `json:"roles" is:"items=10000"`
 	Teams       []GroupTeam `json:"teams" is:"items=10000"`
 }
 
 // GroupRole maps a group to a role in the organization.
 type GroupRole struct {
-	Group string `json:"group" is:"required length=200 text=name" doc:"A group's id or its name."`
-	Name  string `json:"group_name,omitempty" is:"length=200 text=name" doc:"What the group is called, or was if it is gone. Where a change gives another name beside the id, it is refused."`
-	Role  string `json:"role" is:"required length=63 text=slug" doc:"administrator, owner or a role of the region."`
+	Group string `json:"group" is:"required length=200 text=name" doc:"The ID or name of the group."`
+	Name  string `json:"group_name,omitempty" is:"length=200 text=name" doc:"The name of the group, or its last name if it was deleted. A request is rejected if this name does not match the group ID."`
+	Role  string `json:"role" is:"required length=63 text=slug" doc:"The role to grant: administrator, owner, or a role defined in the region."`
 	GroupState
 }
 
 // GroupState indicates in responses whether the group of a mapping still exists.
 type GroupState struct {
-	Gone bool   `json:"group_gone,omitempty" doc:"The identity provider deleted the group: the rule leads nobody anywhere. Not read."`
-	Now  string `json:"group_now,omitempty" is:"length=128 text=exact" doc:"Id of the one group that has the name of the gone one now and can take its place in the rules. Not read."`
+	Gone bool   `json:"group_gone,omitempty" doc:"Whether the identity provider deleted the group, in which case the mapping has no effect. Ignored in requests."`
+	Now  string `json:"group_now,omitempty" is:"length=128 text=exact" doc:"The ID of the group that can replace the deleted group in the mappings, if exactly one group now has the same name. Ignored in requests."`
 }
 
 // GroupTeam maps a group to a team.
 type GroupTeam struct {
-	Group    string `json:"group" is:"required length=200 text=name" doc:"A group's id or its name."`
-	Name     string `json:"group_name,omitempty" is:"length=200 text=name" doc:"What the group is called, or was if it is gone. Where a change gives another name beside the id, it is refused."`
-	Team     string `json:"team" is:"required length=200 text=name" doc:"A team's id or its name."`
-	TeamName string `json:"team_name,omitempty" is:"length=200 text=name" doc:"What the team is called; likewise."`
-	Role     string `json:"role" is:"enum=member|administrator" doc:"What the group's members are in the team; member when not given."`
+	Group    string `json:"group" is:"required length=200 text=name" doc:"The ID or name of the group."`
+	Name     string `json:"group_name,omitempty" is:"length=200 text=name" doc:"The name of the group, or its last name if it was deleted. A request is rejected if this name does not match the group ID."`
+	Team     string `json:"team" is:"required length=200 text=name" doc:"The ID or name of the team."`
+	TeamName string `json:"team_name,omitempty" is:"length=200 text=name" doc:"The name of the team. A request is rejected if this name does not match the team ID."`
+	Role     string `json:"role" is:"enum=member|administrator" doc:"The role that the group's members have in the team. Defaults to member."`
 	GroupState
 }
 
 // TakeOver selects the deleted groups whose mappings are moved to new groups of the same name.
 type TakeOver struct {
-	Groups []string `json:"groups" is:"items=1000 length=200 text=name" doc:"As the rules call them: ids, or the names that they had. None: all for which there is one group of the name now."`
+	Groups []string `json:"groups" is:"items=1000 length=200 text=name" doc:"The IDs or former names of the deleted groups, as they appear in the mappings. If empty, selects every deleted group whose name is now used by exactly one group."`
 }
 
 // Conversion lists the users who are handed over to the identity provider as part of a change to the group mappings.
 type Conversion struct {
-	Convert []string `json:"convert" is:"items=3000 length=128 text=word" doc:"Ids of people who were invited and whom the identity provider takes over in the same step, such as those that the preview lists as collisions."`
+	Convert []string `json:"convert" is:"items=3000 length=128 text=word" doc:"The IDs of invited users to hand over to the identity provider in the same step, such as those that the preview lists as collisions."`
 }
 
 // AccessChange is a request to apply previewed group mappings.
 type AccessChange struct {
 	AccessFields
-	Confirm string `json:"confirm" is:"enum=administrator|owner" doc:"The new default role, typed by an owner: needed where everybody would be more than a member."`
+	Confirm string `json:"confirm" is:"enum=administrator|owner" doc:"The new default role, repeated by an owner as confirmation. Required if the change gives every user a role higher than member."`
 	Conversion
-	Version uint64 `json:"version" is:"max=9007199254740992" doc:"Names the rules that were read. A change of others than those in force is refused (412); without it, or with 0, it replaces whatever is there."`
-	Preview string `json:"preview" is:"length=64 text=word" doc:"The digest of the preview that was looked at. Where the same rules would change something else by now, they are refused (409), and the problem has the present preview."`
+	Version uint64 `json:"version" is:"max=9007199254740992" doc:"The version of the mappings that you last read. If it is not the current version, the request fails with 412. If omitted or 0, the mappings are replaced unconditionally."`
+	Preview string `json:"preview" is:"length=64 text=word" doc:"The digest of the preview that you reviewed. If the same mappings would now have a different effect, the request fails with 409 and the error includes a new preview."`
 }
 
 // Access is the current version of the group mappings, or an earlier one.
 type Access struct {
 	AccessFields
-	Version  uint64     `json:"version" doc:"0: nobody has chosen any yet."`
+	Version  uint64     `json:"version" doc:"The version of the mappings, or 0 if they have never been configured."`
 	Actor    string     `json:"actor,omitempty" label:"changed by"`
 	Modified *time.Time `json:"updated_at,omitempty" label:"changed"`
 }
@@ -125,19 +125,19 @@ type AccessTrial struct {
 
 // AccessPreview describes how new group mappings would affect users.
 type AccessPreview struct {
-	Digest   string   `json:"preview" doc:"Goes with the change."`
-	People   int      `json:"people" doc:"How many people the organization has."`
-	Gain     int      `json:"gain" doc:"How many get a team or a role that they do not have."`
-	Lose     int      `json:"lose" doc:"How many lose one."`
+	Digest   string   `json:"preview" doc:"The digest of this preview. Include it when you apply the mappings."`
+	People   int      `json:"people" doc:"The number of users in the organization."`
+	Gain     int      `json:"gain" doc:"The number of users who would gain a team or role."`
+	Lose     int      `json:"lose" doc:"The number of users who would lose a team or role."`
 	Warnings []string `json:"warnings"`
 
 	WarningMessages []message.Message `json:"-"` // Warnings in translatable form
 
-	Collisions []Collision `json:"collisions" doc:"People who were invited, and whom the identity provider wanted to create: it was refused. The change may convert them."`
+	Collisions []Collision `json:"collisions" doc:"Invited users that the identity provider tried and failed to create because they already exist. You can convert them when you apply the mappings."`
 
-	Teams []TeamChange   `json:"teams" doc:"Those that appear, vanish, or change members; the first 1,000 by name."`
+	Teams []TeamChange   `json:"teams" doc:"The teams that would be created or removed, or whose members would change. Limited to the first 1,000 by name."`
 	Roles []RoleChange   `json:"roles"`
-	Page  []PersonChange `json:"changes" doc:"A page of the people whom something changes for."`
+	Page  []PersonChange `json:"changes" doc:"A page of the users whose access would change."`
 	NextPage
 }
 
@@ -145,15 +145,15 @@ type AccessPreview struct {
 type Collision struct {
 	ID        string    `json:"id"`
 	UserName  string    `json:"user_name"`
-	At        time.Time `json:"at" doc:"When it was refused last."`
-	Converted bool      `json:"converted,omitempty" doc:"The change converts the person."`
+	At        time.Time `json:"at" doc:"When the identity provider's request was last rejected."`
+	Converted bool      `json:"converted,omitempty" doc:"Whether this change converts the user."`
 }
 
 // TeamChange summarizes how a change to the group mappings affects a team.
 type TeamChange struct {
 	ID   string `json:"id"`
 	Name string `json:"name"`
-	What string `json:"change,omitempty" is:"enum=new|gone" doc:"Given for a team that appears or vanishes."`
+	What string `json:"change,omitempty" is:"enum=new|gone" doc:"Set if the team would be created or removed."`
 	Gain int    `json:"gain"`
 	Lose int    `json:"lose"`
 }
@@ -175,34 +175,34 @@ type PersonChange struct {
 
 // UserAccess lists a user's roles and teams, with the reasons for each.
 type UserAccess struct {
-	Role  string       `json:"role" doc:"owner, administrator or member; empty for somebody who is deactivated."`
-	Roles []string     `json:"roles" doc:"Of the region's, beside it."`
+	Role  string       `json:"role" doc:"The user's built-in role: owner, administrator or member. Empty if the user is deactivated."`
+	Roles []string     `json:"roles" doc:"The user's additional roles, which are defined in the region."`
 	Why   []Reason     `json:"why,omitempty" label:"-"`
 	Teams []UserInTeam `json:"teams"`
 
-	WithoutTeam []GroupWithoutTeam `json:"groups_without_team,omitempty" label:"-" doc:"Groups of the user that make no team, because the filter leaves them out."`
+	WithoutTeam []GroupWithoutTeam `json:"groups_without_team,omitempty" label:"-" doc:"The user's groups that have no team because they do not match the filter."`
 }
 
 // ExplanationQuery selects the role or team for which a user's access is explained.
 type ExplanationQuery struct {
-	Of string `json:"of" is:"required text=name" doc:"A role's id, or else a team's id or name."`
+	Of string `json:"of" is:"required text=name" doc:"A role ID, or the ID or name of a team. Roles are matched first."`
 }
 
 // AccessExplanation explains why a user does or does not have a role or team.
 type AccessExplanation struct {
-	Outcome  string     `json:"outcome" is:"enum=has|unknown|filtered|deactivated|unmapped|waiting|not_provisioned|not_in_group" doc:"The first of these that is true. has: the user has it; filtered: there is no such team, because the filter leaves out the user's group of that name; unknown: there is no such role or team; deactivated: the user is deactivated; unmapped: no group is mapped to it; waiting: group mappings are on hold; not_provisioned: groups do not count for the user; not_in_group: the user is in none of the groups."`
+	Outcome  string     `json:"outcome" is:"enum=has|unknown|filtered|deactivated|unmapped|waiting|not_provisioned|not_in_group" doc:"The first outcome that applies. has: the user has the role or team. filtered: the team does not exist because the user's group of that name does not match the filter. unknown: no such role or team exists. deactivated: the user is deactivated. unmapped: no group is mapped to the role or team. waiting: the group mappings are on hold. not_provisioned: groups do not apply to the user. not_in_group: the user is not in any of the mapped groups."`
 	UserName string     `json:"user_name"`
-	Role     string     `json:"role,omitempty" doc:"The role that was asked about."`
-	TeamName string     `json:"team_name,omitempty" doc:"Of the team that was asked about."`
-	Groups   []string   `json:"groups" doc:"Names of the groups that are mapped to it."`
-	Access   UserAccess `json:"access" doc:"The part of the user's access that concerns it."`
+	Role     string     `json:"role,omitempty" doc:"The requested role."`
+	TeamName string     `json:"team_name,omitempty" doc:"The name of the requested team."`
+	Groups   []string   `json:"groups" doc:"The names of the groups that are mapped to the role or team."`
+	Access   UserAccess `json:"access" doc:"The part of the user's access that relates to the role or team."`
 }
 
 // GroupWithoutTeam is a group that does not match the filter.
 type GroupWithoutTeam struct {
 	UserGroup
 	Filter   string `json:"filter"`
-	Formerly string `json:"formerly,omitempty" doc:"Its name, and its team's, before it was renamed."`
+	Formerly string `json:"formerly,omitempty" doc:"The previous name of the group and its team, if the group was renamed."`
 }
 
 // UserInTeam is a user's membership in a team.
@@ -215,13 +215,13 @@ type UserInTeam struct {
 
 // Reason is one reason why a user has a role.
 type Reason struct {
-	Kind     string     `json:"kind" is:"enum=root|default|group|grant|override" doc:"root: is the root user; default: everybody has it; group: is in a group that leads there; grant: was given it by hand; override: has another role in the team by hand."`
+	Kind     string     `json:"kind" is:"enum=root|default|group|grant|override" doc:"The source of the role. root: the user is the root user. default: every user has the role. group: the user is in a mapped group. grant: the role was assigned manually. override: the team role was overridden manually."`
 	Role     string     `json:"role"`
 	Group    *UserGroup `json:"group,omitempty"`
-	Restored bool       `json:"restored,omitempty" doc:"It was taken away, and an owner gave it back."`
-	Loss     string     `json:"loss_id,omitempty" doc:"Of the loss from which it was restored."`
-	Since    *time.Time `json:"since,omitempty" doc:"When the person came into the group, or was given the role."`
-	Actor    string     `json:"actor,omitempty" doc:"Who did that."`
-	Request  string     `json:"request_id,omitempty" doc:"Of the identity provider's request that did it, while the sync log has it."`
+	Restored bool       `json:"restored,omitempty" doc:"Whether the access was lost and then restored by an owner."`
+	Loss     string     `json:"loss_id,omitempty" doc:"The ID of the loss from which the access was restored."`
+	Since    *time.Time `json:"since,omitempty" doc:"When the user joined the group or was assigned the role."`
+	Actor    string     `json:"actor,omitempty" doc:"Who added the user to the group or assigned the role."`
+	Request  string     `json:"request_id,omitempty" doc:"The ID of the identity provider's request that made the change. Available as long as the request is in the sync log."`
 	Expires  *time.Time `json:"expires_at,omitempty"`
 }

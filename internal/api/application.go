@@ -7,39 +7,39 @@ type ApplicationOperations struct {
 	CreateApplication         Operation[NewApplication, CreatedApplication]    `call:"POST /applications" may:"operator applications:write" doc:"Register one of your own applications in the region" is:"made"`
 	ListApplications          Operation[None, Applications]                    `call:"GET /applications" may:"operator applications:read" doc:"List the applications"`
 	GetApplication            Operation[None, Application]                     `call:"GET /applications/:application" may:"operator applications:read" doc:"Get an application"`
-	UpdateApplication         Operation[Patch[ApplicationFields], Application] `call:"PUT /applications/:application" may:"operator applications:write" doc:"Change what is chosen about an application" more:"What is not named stays as it is, and so does the client secret."`
-	DeleteApplication         Operation[None, None]                            `call:"DELETE /applications/:application" may:"operator applications:write" doc:"Delete an application and refuse its tokens at once"`
-	RotateApplicationSecret   Operation[None, CreatedApplication]              `call:"POST /applications/:application/rotate-secret" may:"operator applications:write" doc:"Give an application a new client secret" is:"refuses=409" more:"The secret before stays good beside it until the rotation is finished."`
-	FinishApplicationRotation Operation[None, Application]                     `call:"POST /applications/:application/finish-rotation" may:"operator applications:write" doc:"Refuse the client secret before the present one"`
+	UpdateApplication         Operation[Patch[ApplicationFields], Application] `call:"PUT /applications/:application" may:"operator applications:write" doc:"Update an application" more:"Omitted fields and the client secret are left unchanged."`
+	DeleteApplication         Operation[None, None]                            `call:"DELETE /applications/:application" may:"operator applications:write" doc:"Delete an application and invalidate its tokens immediately"`
+	RotateApplicationSecret   Operation[None, CreatedApplication]              `call:"POST /applications/:application/rotate-secret" may:"operator applications:write" doc:"Rotate an application's client secret" is:"refuses=409" more:"The previous secret remains valid until you finish the rotation."`
+	FinishApplicationRotation Operation[None, Application]                     `call:"POST /applications/:application/finish-rotation" may:"operator applications:write" doc:"Revoke an application's previous client secret"`
 }
 
 // ApplicationFields holds the editable fields of one of the operator's own applications.
 type ApplicationFields struct {
-	Name           string   `json:"name" is:"required length=200 text=name" flag:"name" usage:"what to call it"`
-	RedirectURIs   []string `json:"redirect_uris" is:"required items=10 length=2000 text=uri" flag:"redirect-uri" usage:"where people come back to with a code, exactly" doc:"Where people come back to with a code: https, or http on loopback. A public application may have a scheme of its own, as in com.example.app:/callback, and use any port of 127.0.0.1 and [::1]."`
-	LogoutURIs     []string `json:"post_logout_redirect_uris" label:"post-logout uris" is:"items=10 length=2000 text=uri" flag:"post-logout-uri" usage:"where people may go after they signed out, exactly"`
-	BackChannelURI string   `json:"backchannel_logout_uri" label:"back-channel uri" is:"length=2000 text=uri" flag:"backchannel-logout-uri" usage:"where it is told that a session ended" doc:"Where it is told that a session ended; empty for nowhere."`
-	InitiateURI    string   `json:"initiate_login_uri" label:"initiate uri" is:"length=2000 text=uri" flag:"initiate-login-uri" usage:"where signing in to it begins, for people whose way back is lost" doc:"Where signing in to it begins (OpenID Connect Core §4): it is asked with iss, and sends the browser to the authorization endpoint. People whose request was lost, or is too old, go there. Empty for none."`
-	Default        bool     `json:"default" flag:"default" usage:"people who sign in for no application in particular go there; --default=false ends it" doc:"Whoever signs in for no application in particular, from the tile of an identity provider say, goes to its initiate_login_uri. Of several the first by name."`
-	Description    string   `json:"description" is:"length=300 text=prose" flag:"description" usage:"what people read below its name where their applications are listed" doc:"What people read below its name where their applications are listed."`
-	Algorithm      string   `json:"id_token_signed_response_alg,omitempty" label:"id token algorithm" is:"enum=ES256|RS256" flag:"id-token-algorithm" usage:"what signs its ID tokens and logout tokens (ES256 when not given)" doc:"What signs its ID tokens and logout tokens; ES256 when not given."`
-	RefreshTokens  bool     `json:"refresh_tokens" flag:"refresh-tokens" usage:"it gets refresh tokens, which end with the session; --refresh-tokens=false ends it" doc:"It gets refresh tokens. They end with the person's session; those of a public application rotate."`
-	Attributes     []string `json:"attributes" is:"items=100 length=400 text=word" flag:"attribute" usage:"attribute of people that it gets, such as title or department" doc:"The attributes of people that it gets in the claim attributes."`
+	Name           string   `json:"name" is:"required length=200 text=name" flag:"name" usage:"name of the application"`
+	RedirectURIs   []string `json:"redirect_uris" is:"required items=10 length=2000 text=uri" flag:"redirect-uri" usage:"URI to which users are redirected with an authorization code (exact match)" doc:"The URIs to which users can be redirected with an authorization code. Each must use https, or http on a loopback address. A public application can also use a custom scheme, as in com.example.app:/callback, and any port on 127.0.0.1 and [::1]."`
+	LogoutURIs     []string `json:"post_logout_redirect_uris" label:"post-logout uris" is:"items=10 length=2000 text=uri" flag:"post-logout-uri" usage:"URI to which users can be redirected after signing out (exact match)"`
+	BackChannelURI string   `json:"backchannel_logout_uri" label:"back-channel uri" is:"length=2000 text=uri" flag:"backchannel-logout-uri" usage:"URI that is notified when a session ends" doc:"The URI that is notified when a session ends. If empty, no notifications are sent."`
+	InitiateURI    string   `json:"initiate_login_uri" label:"initiate uri" is:"length=2000 text=uri" flag:"initiate-login-uri" usage:"URI that starts a sign-in, for users whose authorization request was lost" doc:"The URI that starts a sign-in to the application (OpenID Connect Core §4). It is called with the iss parameter and must redirect the browser to the authorization endpoint. Users are sent here if their authorization request was lost or has expired. Can be empty."`
+	Default        bool     `json:"default" flag:"default" usage:"send users here if they sign in without choosing an application; --default=false to unset" doc:"Whether users who sign in without choosing an application, for example from an identity provider's dashboard, are sent to this application's initiate_login_uri. If several applications are defaults, the first by name is used."`
+	Description    string   `json:"description" is:"length=300 text=prose" flag:"description" usage:"text shown below the name in a user's list of applications" doc:"The text shown below the name in a user's list of applications."`
+	Algorithm      string   `json:"id_token_signed_response_alg,omitempty" label:"id token algorithm" is:"enum=ES256|RS256" flag:"id-token-algorithm" usage:"algorithm for signing ID tokens and logout tokens (default ES256)" doc:"The algorithm for signing the application's ID tokens and logout tokens. Defaults to ES256."`
+	RefreshTokens  bool     `json:"refresh_tokens" flag:"refresh-tokens" usage:"issue refresh tokens, which expire with the session; --refresh-tokens=false to disable" doc:"Whether the application receives refresh tokens. They expire with the user's session. Refresh tokens of public applications are rotated."`
+	Attributes     []string `json:"attributes" is:"items=100 length=400 text=word" flag:"attribute" usage:"user attribute that the application receives, such as title or department" doc:"The user attributes that the application receives in the attributes claim."`
 }
 
 // NewApplication is a request to register an application.
 type NewApplication struct {
 	ApplicationFields
-	Public bool `json:"public" flag:"public" usage:"it cannot keep a secret: a script in a browser, a program on people's machines" doc:"It cannot keep a secret, and has PKCE alone. This never changes."`
+	Public bool `json:"public" flag:"public" usage:"the application cannot keep a secret, as with browser and native apps" doc:"Whether the application is a public client, which cannot keep a secret and relies on PKCE alone. Cannot be changed later."`
 }
 
 // Application is a registered application, without its client secret.
 type Application struct {
-	ID string `json:"id" label:"client id" doc:"Also the client_id."`
+	ID string `json:"id" label:"client id" doc:"The ID of the application, which is also its client_id."`
 	ApplicationFields
 	Public   bool      `json:"public"`
-	Rotating bool      `json:"rotating" doc:"The client secret before is still good."`
-	Issuer   string    `json:"issuer" is:"format=uri" doc:"What the application's OpenID Connect library is given."`
+	Rotating bool      `json:"rotating" doc:"Whether the previous client secret is still valid."`
+	Issuer   string    `json:"issuer" is:"format=uri" doc:"The issuer URL to configure in the application's OpenID Connect library."`
 	Created  time.Time `json:"created_at"`
 	Modified time.Time `json:"updated_at"`
 }
@@ -47,7 +47,7 @@ type Application struct {
 // CreatedApplication is an application with its new client secret. No other response includes the secret.
 type CreatedApplication struct {
 	Application
-	Secret Secret `json:"client_secret,omitempty" doc:"It is shown here and never again. A public application has none."`
+	Secret Secret `json:"client_secret,omitempty" doc:"The client secret. It is returned only once. Public applications have no secret."`
 }
 
 // Applications is a list of applications.

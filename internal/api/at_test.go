@@ -13,7 +13,7 @@ func TestAuthority_AtLeast(t *testing.T) {
 	} {
 		for i, authority := range all {
 			if authority.AtLeast(required) != want[i] {
-				t.Errorf("authority %d may do what is for %d: %t", authority, required, !want[i])
+				t.Errorf("Authority(%d).AtLeast(%d) = %t", authority, required, !want[i])
 			}
 		}
 	}

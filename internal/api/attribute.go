@@ -7,16 +7,16 @@ import (
 
 // AttributeOperations are the operations on user attributes.
 type AttributeOperations struct {
-	ListAttributes     Operation[None, Attributes]     `call:"GET /organizations/:id/attributes" may:"owner people:read" doc:"List the attributes of people, and who gets each" more:"To withhold one, change the organization's withheld_attributes."`
-	ListUserAttributes Operation[None, UserAttributes] `call:"GET /organizations/:id/users/:user/attributes" may:"administrator people:read" doc:"List a user's attributes" more:"The organization's owners and administrators see all of them, the operator those that are not withheld, and a key those of these that are on its list."`
+	ListAttributes     Operation[None, Attributes]     `call:"GET /organizations/:id/attributes" may:"owner people:read" doc:"List the user attributes and who receives each" more:"To withhold an attribute, update the organization's withheld_attributes."`
+	ListUserAttributes Operation[None, UserAttributes] `call:"GET /organizations/:id/users/:user/attributes" may:"administrator people:read" doc:"List a user's attributes" more:"The organization's owners and administrators see all attributes. The operator sees those that are not withheld. An API key sees those that are on its attribute list and are not withheld."`
 }
 
 // Attribute is an attribute that the users of an organization can have.
 type Attribute struct {
 	Name       string      `json:"name"`
-	Withheld   bool        `json:"withheld" doc:"The organization lets nobody have it."`
-	Profile    bool        `json:"profile" doc:"Every application gets it with the scope profile, unless it is withheld."`
-	Recipients []Recipient `json:"recipients" doc:"Who has it on their list."`
+	Withheld   bool        `json:"withheld" doc:"Whether the organization withholds the attribute from all recipients."`
+	Profile    bool        `json:"profile" doc:"Whether every application receives the attribute with the profile scope, unless it is withheld."`
+	Recipients []Recipient `json:"recipients" doc:"The applications, API keys and webhooks that request the attribute."`
 }
 
 // Recipient is an application, API key or webhook that requests an attribute.
@@ -28,14 +28,14 @@ type Recipient struct {
 // Attributes is a list of user attributes.
 type Attributes struct {
 	Attributes []Attribute `json:"attributes"`
-	Withheld   []string    `json:"withheld_attributes,omitempty" doc:"The organization's own list. In it, custom stands for all attributes of its schemas, including future ones."`
+	Withheld   []string    `json:"withheld_attributes,omitempty" doc:"The attributes that the organization withholds. The entry custom covers all attributes of its extension schemas, including future ones."`
 }
 
 // UserAttribute is the value of an attribute for one user.
 type UserAttribute struct {
 	Name     string          `json:"name"`
 	Value    json.RawMessage `json:"value"`
-	Withheld bool            `json:"withheld" doc:"The organization lets nobody have it."`
+	Withheld bool            `json:"withheld" doc:"Whether the organization withholds the attribute from all recipients."`
 }
 
 // Text formats the value for display. Strings and lists of strings are shown without quotes.

@@ -4,37 +4,37 @@ import "time"
 
 // AuditOperations are the operations on audit logs.
 type AuditOperations struct {
-	ListAudit       Operation[AuditQuery, Audit]    `call:"GET /organizations/:id/audit" may:"owner logs:read" doc:"List what people did to the organization, newest first" is:"refuses=404" more:"The last 10,000 changes of people are kept, and as many of all else. Values of people go when they are erased."`
-	SaveAudit       Operation[AuditQuery, Download] `call:"GET /organizations/:id/audit.csv" may:"owner logs:read" doc:"Get an organization's audit log as a file for spreadsheets" is:"media=text/csv"`
-	ListRegionAudit Operation[AuditQuery, Audit]    `call:"GET /audit" may:"operator logs:read" doc:"List what was done to the region itself, newest first" more:"Settings, nodes, keys, applications, roles, webhooks, backups, and organizations that were made or deleted. Kept for a year."`
-	SaveRegionAudit Operation[AuditQuery, Download] `call:"GET /audit.csv" may:"operator logs:read" doc:"Get the region's audit log as a file for spreadsheets" is:"media=text/csv"`
+	ListAudit       Operation[AuditQuery, Audit]    `call:"GET /organizations/:id/audit" may:"owner logs:read" doc:"List an organization's audit log entries, newest first" is:"refuses=404" more:"The log keeps the last 10,000 changes to users and the last 10,000 other changes. A user's personal data is removed when the user is erased."`
+	SaveAudit       Operation[AuditQuery, Download] `call:"GET /organizations/:id/audit.csv" may:"owner logs:read" doc:"Download an organization's audit log as CSV" is:"media=text/csv"`
+	ListRegionAudit Operation[AuditQuery, Audit]    `call:"GET /audit" may:"operator logs:read" doc:"List the region's audit log entries, newest first" more:"Covers settings, nodes, keys, applications, roles, webhooks, backups, and the creation and deletion of organizations. Entries are kept for one year."`
+	SaveRegionAudit Operation[AuditQuery, Download] `call:"GET /audit.csv" may:"operator logs:read" doc:"Download the region's audit log as CSV" is:"media=text/csv"`
 
-	ExportAudit       Operation[None, Download] `call:"GET /organizations/:id/audit.jsonl" may:"owner logs:read" doc:"Get an organization's whole audit log with its hash chains, signed" is:"media=text/plain"`
-	ExportRegionAudit Operation[None, Download] `call:"GET /audit.jsonl" may:"operator logs:read" doc:"Get the region's whole audit log with its hash chains, signed" is:"media=text/plain"`
+	ExportAudit       Operation[None, Download] `call:"GET /organizations/:id/audit.jsonl" may:"owner logs:read" doc:"Download an organization's complete, signed audit log with its hash chains" is:"media=text/plain"`
+	ExportRegionAudit Operation[None, Download] `call:"GET /audit.jsonl" may:"operator logs:read" doc:"Download the region's complete, signed audit log with its hash chains" is:"media=text/plain"`
 }
 
 // AuditRow is an entry in the audit log of an organization or of the region.
 type AuditRow struct {
-	_ struct{} `doc:"Who did what to the organization, or to the region, when."`
+	_ struct{} `doc:"An audit log entry, which records who did what to the organization or region, and when."`
 
 	ID           string        `json:"id"`
 	At           time.Time     `json:"at"`
-	Actor        string        `json:"actor" doc:"operator, user:…, break-glass:…, token:…, or a job of the region itself."`
-	Event        string        `json:"event" doc:"Such as connection.changed."`
-	Subject      string        `json:"subject" doc:"What it was done to: an id or a name."`
-	Detail       string        `json:"detail" doc:"What changed; never a secret."`
-	ActorName    string        `json:"actor_name,omitempty" doc:"What the actor is called, where that is still known."`
-	SubjectName  string        `json:"subject_name,omitempty" doc:"What the subject is called, where that is still known."`
-	Changes      []AuditChange `json:"changes" label:"-" doc:"What was changed, from what to what."`
-	Organization string        `json:"organization,omitempty" doc:"In the region's log: the id of the organization that was made or deleted. The subject is its short name."`
-	Mentions     []Mention     `json:"mentions" label:"-" sheet:"-" doc:"What the ids in this row stand for, where that is still known."`
+	Actor        string        `json:"actor" doc:"Who made the change: operator, user:…, break-glass:…, token:…, or a background job of the region."`
+	Event        string        `json:"event" doc:"The event type, such as connection.changed."`
+	Subject      string        `json:"subject" doc:"The ID or name of the affected resource."`
+	Detail       string        `json:"detail" doc:"A description of the change. Never contains secrets."`
+	ActorName    string        `json:"actor_name,omitempty" doc:"The name of the actor, if it is still known."`
+	SubjectName  string        `json:"subject_name,omitempty" doc:"The name of the subject, if it is still known."`
+	Changes      []AuditChange `json:"changes" label:"-" doc:"The changed fields, with their old and new values."`
+	Organization string        `json:"organization,omitempty" doc:"The ID of the organization that was created or deleted. Set only in the region's log, where subject holds the organization's slug."`
+	Mentions     []Mention     `json:"mentions" label:"-" sheet:"-" doc:"The resources that the IDs in this entry refer to, if they are still known."`
 }
 
 // AuditChange is the old and new value of a changed field.
 type AuditChange struct {
-	_ struct{} `doc:"A value before and after. Both are empty for secrets, and for values of people who were erased."`
+	_ struct{} `doc:"The old and new value of a changed field. Both are empty for secrets and for the data of erased users."`
 
-	Field string `json:"field" doc:"As the API names it."`
+	Field string `json:"field" doc:"The name of the field in the API."`
 	Old   string `json:"old"`
 	New   string `json:"new"`
 }
@@ -53,25 +53,25 @@ func (c AuditChange) String() string {
 
 // Mention is a resource that a log entry refers to by ID.
 type Mention struct {
-	_ struct{} `doc:"What an id stands for."`
+	_ struct{} `doc:"A resource that a log entry refers to by ID."`
 
 	ID   string `json:"id"`
 	Kind string `json:"kind" is:"enum=user|deleted_user|group|team|deleted_team|connection|connection_request|token|client|key|webhook|loss|application"`
-	Name string `json:"name" doc:"Of a connection its issuer, unless somebody named it; a loss has none."`
+	Name string `json:"name" doc:"The name of the resource. For an unnamed connection, this is its issuer. Empty for a loss."`
 }
 
 // Audit is a page of the audit log, newest first.
 type Audit struct {
 	Rows   []AuditRow `json:"audit"`
-	Oldest *time.Time `json:"oldest_at" doc:"How far back the log reaches: when the first change was that it still has."`
+	Oldest *time.Time `json:"oldest_at" doc:"The time of the oldest entry that is still in the log."`
 	NextPage
 }
 
 // AuditQuery selects a page of an audit log.
 type AuditQuery struct {
-	User   string `json:"user" is:"text=name" flag:"user" usage:"only what this user did, or what was done to them: id, or part of a name or address" doc:"Only what this user did, and what was done to them: an id, a name or an address; where none is the same, part of one."`
-	Search string `json:"search" is:"length=200 text=name" flag:"search" usage:"only rows with this in a name, an address or a value" doc:"Only rows with this in any name, address or value."`
-	Event  string `json:"event" is:"length=100 text=word" flag:"event" usage:"only these events: connection.changed, or how they begin, such as user." doc:"Only these events, or those that begin so: connection.changed, user."`
+	User   string `json:"user" is:"text=name" flag:"user" usage:"only entries by or about this user (ID, or part of a name or email address)" doc:"Only return entries by or about this user. Accepts an ID, name or email address. Partial matches are used if there is no exact match."`
+	Search string `json:"search" is:"length=200 text=name" flag:"search" usage:"only entries with this text in a name, email address or value" doc:"Only return entries that contain this text in a name, email address or value."`
+	Event  string `json:"event" is:"length=100 text=word" flag:"event" usage:"only events of this type, such as connection.changed, or with this prefix, such as user." doc:"Only return events of this type, such as connection.changed, or with this prefix, such as user. (including the dot)."`
 	Period
 	Paging
 }

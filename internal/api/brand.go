@@ -5,17 +5,17 @@ import "time"
 // BrandOperations are the operations on an organization's brand. Only the operator can change a brand. Pages and emails
 // come from the operator's addresses, so an owner could otherwise impersonate another customer or the operator.
 type BrandOperations struct {
-	GetBrand    Operation[None, Brand]               `call:"GET /organizations/:id/brand" may:"owner organizations:read" doc:"Get an organization's brand" more:"Without a brand, all members are empty."`
-	UpdateBrand Operation[Patch[BrandFields], Brand] `call:"PATCH /organizations/:id/brand" may:"operator organizations:write" doc:"Change an organization's brand" is:"large" more:"Members that are not given stay as they are; an empty text removes one."`
-	DeleteBrand Operation[None, None]                `call:"DELETE /organizations/:id/brand" may:"operator organizations:write" doc:"Give an organization the region's brand again"`
+	GetBrand    Operation[None, Brand]               `call:"GET /organizations/:id/brand" may:"owner organizations:read" doc:"Get an organization's brand" more:"If the organization has no brand, all fields are empty."`
+	UpdateBrand Operation[Patch[BrandFields], Brand] `call:"PATCH /organizations/:id/brand" may:"operator organizations:write" doc:"Update an organization's brand" is:"large" more:"Omitted fields are left unchanged. Set a field to an empty string to clear it."`
+	DeleteBrand Operation[None, None]                `call:"DELETE /organizations/:id/brand" may:"operator organizations:write" doc:"Reset an organization's brand to the region's brand"`
 }
 
 // BrandFields defines the appearance of pages and emails for an organization's users.
 type BrandFields struct {
-	Name    string `json:"name" is:"length=240 text=name" flag:"name" usage:"name at the top of pages and mails, and of their sender" doc:"At the top of pages and mails, and the name of their sender; up to 60 characters. With a name or a logo, neither of the region's is shown."`
-	Color   string `json:"color" is:"length=64 text=color" flag:"color" usage:"of buttons and links, such as 7a1fa2" doc:"Of buttons and links, such as #7a1fa2 or rgb(122, 31, 162). Empty: the region's."`
-	Support string `json:"support_url" label:"support" is:"length=2000 text=contact" flag:"support-url" usage:"where people get help: a web or e-mail address" doc:"Where people get help: https or mailto. Empty: the region's."`
-	Logo    string `json:"logo" label:"-" is:"length=1000000 text=exact" doc:"A PNG, JPEG or SVG file of up to 256 KiB, in base64 or as a data URL. Answers have a data URL."`
+	Name    string `json:"name" is:"length=240 text=name" flag:"name" usage:"name shown at the top of pages and emails, and as the email sender" doc:"The name shown at the top of pages and emails, and as the email sender. Up to 60 characters. If a name or logo is set, neither the region's name nor its logo is shown."`
+	Color   string `json:"color" is:"length=64 text=color" flag:"color" usage:"color of buttons and links, such as 7a1fa2" doc:"The color of buttons and links, such as #7a1fa2 or rgb(122, 31, 162). If empty, the region's color is used."`
+	Support string `json:"support_url" label:"support" is:"length=2000 text=contact" flag:"support-url" usage:"URL or email address where users can get help" doc:"An https or mailto URL where users can get help. If empty, the region's support URL is used."`
+	Logo    string `json:"logo" label:"-" is:"length=1000000 text=exact" doc:"A PNG, JPEG or SVG file of up to 256 KiB, in base64 or as a data URL. Responses always use a data URL."`
 }
 
 // Brand is an organization's brand.

@@ -4,24 +4,24 @@ import "time"
 
 // ClientOperations are the operations on the OAuth clients that identity providers use for SCIM.
 type ClientOperations struct {
-	CreateScimClient  Operation[NewScimClient, CreatedScimClient] `call:"POST /organizations/:id/scim-clients" may:"owner directory-sync:write" doc:"Make an OAuth 2.0 client for an organization's IdP" is:"made refuses=403"`
+	CreateScimClient  Operation[NewScimClient, CreatedScimClient] `call:"POST /organizations/:id/scim-clients" may:"owner directory-sync:write" doc:"Create an OAuth 2.0 client for an organization's identity provider" is:"made refuses=403"`
 	ListScimClients   Operation[None, ScimClients]                `call:"GET /organizations/:id/scim-clients" may:"owner directory-sync:read" doc:"List an organization's OAuth 2.0 clients and their tokens"`
 	GetScimClient     Operation[None, ScimClient]                 `call:"GET /organizations/:id/scim-clients/:client" may:"owner directory-sync:read" doc:"Get an OAuth 2.0 client"`
-	DeleteScimClient  Operation[None, None]                       `call:"DELETE /organizations/:id/scim-clients/:client" may:"owner directory-sync:write" doc:"Delete an OAuth 2.0 client and its tokens at once"`
-	ApproveScimClient Operation[None, ScimClientApproval]         `call:"POST /organizations/:id/scim-clients/:client/approvals" may:"owner directory-sync:write" doc:"Make a code that approves a client on the authorization page" is:"status=201 refuses=409"`
+	DeleteScimClient  Operation[None, None]                       `call:"DELETE /organizations/:id/scim-clients/:client" may:"owner directory-sync:write" doc:"Delete an OAuth 2.0 client and revoke its tokens immediately"`
+	ApproveScimClient Operation[None, ScimClientApproval]         `call:"POST /organizations/:id/scim-clients/:client/approvals" may:"owner directory-sync:write" doc:"Create a code for approving a client on the authorization page" is:"status=201 refuses=409"`
 }
 
 // NewScimClient is a request to create an OAuth 2.0 client for an organization's identity provider.
 type NewScimClient struct {
-	Name         string   `json:"name" is:"required length=200 text=name" flag:"name" usage:"what to call the client in lists"`
-	RedirectURIs []string `json:"redirect_uris" is:"items=10 length=2000 text=uri" flag:"redirect-uri" usage:"where the IdP wants people back, exactly" doc:"Where the IdP wants people back after they approved; compared exactly. Without any, the client uses client credentials."`
+	Name         string   `json:"name" is:"required length=200 text=name" flag:"name" usage:"name of the client"`
+	RedirectURIs []string `json:"redirect_uris" is:"items=10 length=2000 text=uri" flag:"redirect-uri" usage:"redirect URI of the identity provider (exact match)" doc:"The identity provider's redirect URIs, to which users return after approving the client. They must match exactly. If empty, the client uses the client credentials grant."`
 }
 
 // ScimClient is an OAuth 2.0 client for SCIM, without its secret.
 type ScimClient struct {
-	ID           string      `json:"id" label:"client id" doc:"Also the client_id."`
+	ID           string      `json:"id" label:"client id" doc:"The ID of the client, which is also its client_id."`
 	Name         string      `json:"name" is:"length=200"`
-	RedirectURIs []string    `json:"redirect_uris" is:"items=10 length=2000" doc:"Where the IdP wants people back after they approved; compared exactly. Without any, the client uses client credentials."`
+	RedirectURIs []string    `json:"redirect_uris" is:"items=10 length=2000" doc:"The identity provider's redirect URIs, to which users return after approving the client. They must match exactly. If empty, the client uses the client credentials grant."`
 	AuthorizeURL string      `json:"authorize_url" is:"format=uri"`
 	TokenURL     string      `json:"token_url" is:"format=uri"`
 	Created      time.Time   `json:"created_at"`
@@ -31,7 +31,7 @@ type ScimClient struct {
 // CreatedScimClient is a new client with its secret. No other response includes the secret.
 type CreatedScimClient struct {
 	ScimClient
-	Secret Secret `json:"client_secret" doc:"It is shown here and never again."`
+	Secret Secret `json:"client_secret" doc:"The client secret. It is returned only once."`
 }
 
 // ScimClients is a list of SCIM clients.
@@ -41,6 +41,6 @@ type ScimClients struct {
 
 // ScimClientApproval is a single-use code for approving a client on the authorization page.
 type ScimClientApproval struct {
-	Code    Secret    `json:"code" doc:"What a person enters on the authorization page, once."`
+	Code    Secret    `json:"code" doc:"The single-use code to enter on the authorization page."`
 	Expires time.Time `json:"expires_at"`
 }

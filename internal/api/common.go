@@ -28,17 +28,17 @@ func (s *Secret) UnmarshalText(text []byte) error {
 
 // Paging selects a page of a list.
 type Paging struct {
-	PageSize  int    `json:"page_size" is:"min=1 max=200 default=50" doc:"How many rows one answer has at most."`
-	PageToken string `json:"page_token" is:"text=exact" doc:"The next_page_token of the answer before."`
+	PageSize  int    `json:"page_size" is:"min=1 max=200 default=50" doc:"The maximum number of results to return."`
+	PageToken string `json:"page_token" is:"text=exact" doc:"The next_page_token from the previous response."`
 }
 
 // Period limits a log query to a time range.
 type Period struct {
-	Since string `json:"since" is:"text=since" flag:"since" usage:"from this day or time on, such as 2030-01-31 or 2030-01-31T12:00:00Z" doc:"Only rows from this time on, or from the beginning of this day in UTC."`
-	Until string `json:"until" is:"text=until" flag:"until" usage:"up to the end of this day, or before this time" doc:"Only rows before this time, or up to the end of this day in UTC."`
+	Since string `json:"since" is:"text=since" flag:"since" usage:"only entries from this date or time on, such as 2030-01-31 or 2030-01-31T12:00:00Z" doc:"Only return entries at or after this time. A date means the start of that day in UTC."`
+	Until string `json:"until" is:"text=until" flag:"until" usage:"only entries before this time, or up to the end of this date" doc:"Only return entries before this time. A date means the end of that day in UTC."`
 }
 
 // NextPage is embedded in paginated responses.
 type NextPage struct {
-	NextPageToken string `json:"next_page_token,omitempty" doc:"Given while there is another page."`
+	NextPageToken string `json:"next_page_token,omitempty" doc:"The token for the next page. Omitted on the last page."`
 }

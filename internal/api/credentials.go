@@ -4,14 +4,14 @@ import "time"
 
 // Credentials holds the local sign-in methods of an email address, which work without an identity provider.
 type Credentials struct {
-	_ struct{} `doc:"What an address signs in with here, without an identity provider."`
+	_ struct{} `doc:"The local sign-in methods of an email address, which work without an identity provider."`
 
 	ID          string     `json:"id"`
 	Email       string     `json:"email" is:"length=254"`
-	AccountKind string     `json:"standing" is:"enum=root|break_glass|invited" doc:"What the address is to the organization. An address that becomes nothing to it loses its credentials."`
+	AccountKind string     `json:"standing" is:"enum=root|break_glass|invited" doc:"The type of account that the email address belongs to. The credentials are deleted when the address no longer belongs to any such account."`
 	Passkeys    []Passkey  `json:"passkeys"`
-	Recovery    int        `json:"recovery_codes_left" doc:"Recovery codes that were not used yet."`
-	Link        *time.Time `json:"setup_link_expires_at" doc:"When the last of the setup links that were mailed and not used expires, or expired; null: there is none."`
+	Recovery    int        `json:"recovery_codes_left" doc:"The number of unused recovery codes."`
+	Link        *time.Time `json:"setup_link_expires_at" doc:"When the most recent unused enrollment link expires or expired. Null if there is no such link."`
 	Created     time.Time  `json:"created_at"`
 	Modified    time.Time  `json:"updated_at"`
 }
@@ -29,7 +29,7 @@ type SetupMail struct {
 
 // Passkey is a passkey that is registered for an email address.
 type Passkey struct {
-	Name     string     `json:"name" doc:"What its owner calls it."`
+	Name     string     `json:"name" doc:"The name that the user gave the passkey."`
 	Created  time.Time  `json:"created_at"`
 	LastUsed *time.Time `json:"last_used_at"`
 }

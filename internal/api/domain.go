@@ -4,12 +4,12 @@ import "time"
 
 // DomainOperations are the operations on email domains.
 type DomainOperations struct {
-	ClaimDomain  Operation[NewDomain, Domain]  `call:"POST /organizations/:id/domains" may:"break-glass domains:set-up" doc:"Claim an e-mail domain" is:"made refuses=409" more:"The answer says which TXT record proves it. A claim that is there already stays as it is."`
+	ClaimDomain  Operation[NewDomain, Domain]  `call:"POST /organizations/:id/domains" may:"break-glass domains:set-up" doc:"Claim an email domain" is:"made refuses=409" more:"The response includes the TXT record that verifies the claim. An existing claim is left unchanged."`
 	ListDomains  Operation[None, Domains]      `call:"GET /organizations/:id/domains" may:"break-glass domains:read" doc:"List an organization's domains and claims"`
 	GetDomain    Operation[None, Domain]       `call:"GET /organizations/:id/domains/:name" may:"break-glass domains:read" doc:"Get a domain or claim"`
-	DeleteDomain Operation[None, None]         `call:"DELETE /organizations/:id/domains/:name" may:"break-glass domains:write" doc:"Give up a domain" is:"refuses=409"`
-	VerifyDomain Operation[None, Domain]       `call:"POST /organizations/:id/domains/:name/verify" may:"break-glass domains:set-up" doc:"Look for the TXT record of a claim now" is:"asks-others refuses=409|429" more:"Asks every DNS resolver of the region. A proved domain is looked at again every week; it is lost after three looks over seven days that found no record."`
-	LookUpDomain Operation[None, DomainLookup] `call:"GET /domains/:name" may:"operator domains:read" doc:"Look up whether this region knows an e-mail domain, and where it leads" more:"A domain that is unknown here is no error. Claims that are not proved do not count, and a subdomain is a domain of its own. Each region answers for itself."`
+	DeleteDomain Operation[None, None]         `call:"DELETE /organizations/:id/domains/:name" may:"break-glass domains:write" doc:"Remove a domain" is:"refuses=409"`
+	VerifyDomain Operation[None, Domain]       `call:"POST /organizations/:id/domains/:name/verify" may:"break-glass domains:set-up" doc:"Check a domain's TXT record now" is:"asks-others refuses=409|429" more:"Queries all of the region's DNS resolvers. A verified domain is checked again every week, and is lost after three checks over seven days find no record."`
+	LookUpDomain Operation[None, DomainLookup] `call:"GET /domains/:name" may:"operator domains:read" doc:"Look up the organization and connection for an email domain" more:"An unknown domain is not an error. Unverified claims are ignored, and subdomains are treated as separate domains. Only this region is searched."`
 }
 
 // NewDomain is a request to claim a domain.
@@ -20,8 +20,8 @@ type NewDomain struct {
 // Domain is an organization's domain, or an unverified claim to a domain.
 type Domain struct {
 	Name     string        `json:"name" is:"length=253"`
-	State    string        `json:"state" is:"enum=pending|verified|lost|accepted|unclaimed" doc:"pending: claimed and not proved. verified: proved. lost: it was proved, and the record has gone for good. accepted: the operator gave it; nobody proved it. unclaimed: a request names it, and its claim was given up."`
-	Belongs  bool          `json:"belongs" label:"leads people here" doc:"It leads people to the organization now."`
+	State    string        `json:"state" is:"enum=pending|verified|lost|accepted|unclaimed" doc:"The state of the domain. pending: claimed but not yet verified. verified: verified through DNS. lost: previously verified, but the record has been missing for too long. accepted: added by the operator without verification. unclaimed: listed in a connection request, but the claim was removed."`
+	Belongs  bool          `json:"belongs" label:"leads people here" doc:"Whether the domain currently routes users to the organization."`
 	Record   *DomainRecord `json:"record,omitempty"`
 	Claimed  *time.Time    `json:"claimed_at"`
 	Verified *time.Time    `json:"verified_at" none:"never"`
@@ -32,7 +32,7 @@ type Domain struct {
 
 // DomainRecord is the DNS record that verifies a claim.
 type DomainRecord struct {
-	_ struct{} `doc:"What proves the claim, in the domain's DNS."`
+	_ struct{} `doc:"The DNS record that verifies the claim."`
 
 	Type  string `json:"type" label:"record type"`
 	Name  string `json:"name" label:"record name"`
@@ -41,32 +41,32 @@ type DomainRecord struct {
 
 // DomainLook is the result of the DNS check that a request performed.
 type DomainLook struct {
-	_ struct{} `doc:"What was found just now."`
+	_ struct{} `doc:"The result of the DNS check that this request performed."`
 
-	Outcome   string           `json:"outcome" is:"enum=found|missing|unclear" doc:"found: every resolver that answered sees the record. missing: none does. unclear: they differ, or none answered; it counts for nothing."`
+	Outcome   string           `json:"outcome" is:"enum=found|missing|unclear" doc:"The result of the check. found: every resolver that responded sees the record. missing: no resolver sees it. unclear: the resolvers disagree or none responded, so the check is ignored."`
 	Resolvers []DomainSighting `json:"resolvers" label:"-"`
-	FoundAt   string           `json:"found_at,omitempty" label:"-" doc:"The name at which the record was found, where that is another one than its own."`
-	Enter     string           `json:"enter,omitempty" label:"-" doc:"With found_at: the record's name as the form of a DNS service wants it, which adds the domain by itself."`
+	FoundAt   string           `json:"found_at,omitempty" label:"-" doc:"The DNS name at which the record was found, if it differs from the expected name."`
+	Enter     string           `json:"enter,omitempty" label:"-" doc:"The record name to enter at a DNS provider that appends the domain automatically. Set together with found_at."`
 }
 
 // DomainSighting is the response of one DNS resolver.
 type DomainSighting struct {
-	_ struct{} `doc:"What one of the region's DNS resolvers said."`
+	_ struct{} `doc:"The response of one of the region's DNS resolvers."`
 
-	Found   bool     `json:"found,omitempty" doc:"The record is among them."`
-	Records []string `json:"records" doc:"The TXT records at the name; at most 20."`
-	Problem string   `json:"problem,omitempty" doc:"Why there is no answer."`
+	Found   bool     `json:"found,omitempty" doc:"Whether the expected record was among the results."`
+	Records []string `json:"records" doc:"Up to 20 TXT records found at the name."`
+	Problem string   `json:"problem,omitempty" doc:"The reason why the lookup failed."`
 }
 
 // DomainLookup identifies the organization and connection that serve an email domain.
 type DomainLookup struct {
 	Name         string `json:"name" is:"length=253"`
-	Known        bool   `json:"known" doc:"It belongs to an organization of this region."`
-	SignsIn      bool   `json:"single_sign_on" label:"single sign-on" doc:"Its people can sign in through an identity provider: the organization has an enabled connection and a plan with sign-in, and is not suspended."`
+	Known        bool   `json:"known" doc:"Whether the domain belongs to an organization in this region."`
+	SignsIn      bool   `json:"single_sign_on" label:"single sign-on" doc:"Whether the domain's users can sign in through an identity provider. This requires an organization that is not suspended, has an enabled connection, and is on a plan that includes sign-in."`
 	Organization string `json:"organization_id,omitempty"`
 	Slug         string `json:"organization_slug,omitempty"`
-	Connection   string `json:"connection_id,omitempty" doc:"The connection through which they sign in."`
-	MovedTo      string `json:"moved_to,omitempty" doc:"Address of the region to which its organization has moved."`
+	Connection   string `json:"connection_id,omitempty" doc:"The ID of the connection through which the domain's users sign in."`
+	MovedTo      string `json:"moved_to,omitempty" doc:"The URL of the region to which the domain's organization has moved."`
 }
 
 // Domains is a list of domains.

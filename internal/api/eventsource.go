@@ -5,8 +5,8 @@ package api
 type EventSource struct {
 	Region       string   `json:"region"`
 	Cluster      string   `json:"cluster"`
-	Organization string   `json:"organization,omitempty" doc:"The id of the one whose feed it is; not given: it is the whole region's."`
-	Attributes   []string `json:"attributes,omitempty" doc:"Those that the caller gets with people."`
-	Gone         bool     `json:"gone,omitempty" doc:"The organization is not in this cluster: it was deleted, has moved, or never was here."`
-	MovedTo      string   `json:"moved_to,omitempty" doc:"The address of the cluster that has the organization now."`
+	Organization string   `json:"organization,omitempty" doc:"The ID of the organization that the feed belongs to. Omitted for the region's feed."`
+	Attributes   []string `json:"attributes,omitempty" doc:"The user attributes that the caller receives."`
+	Gone         bool     `json:"gone,omitempty" doc:"Whether the organization is missing from this cluster because it was deleted, has moved, or never existed here."`
+	MovedTo      string   `json:"moved_to,omitempty" doc:"The URL of the cluster that now hosts the organization."`
 }

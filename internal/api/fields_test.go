@@ -28,11 +28,11 @@ func TestFieldsOf(t *testing.T) {
 			}
 		}
 		if got := strings.Join(paths, " "); got != want {
-			t.Errorf("%s, not %s", got, want)
+			t.Errorf("paths = %s, want %s", got, want)
 		}
 	}
 	box := reflect.ValueOf(outer{Inner: Inner{1}, Box: &Inner{2}}).FieldByIndex(expanded[1].Index)
 	if box.Int() != 2 || expanded[1].Rules["max"] != "9" {
-		t.Errorf("the size of the box is %v, by %v", box, expanded[1].Rules)
+		t.Errorf("box.size = %v, with rules %v", box, expanded[1].Rules)
 	}
 }

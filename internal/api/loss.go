@@ -4,10 +4,10 @@ import "time"
 
 // LossOperations are the operations that list and restore access that users have lost.
 type LossOperations struct {
-	ListLosses         Operation[Paging, Losses]                `call:"GET /organizations/:id/losses" may:"owner teams:read" doc:"List what was taken away from people, the last first" more:"By the identity provider: places in groups, and accounts that were deactivated or deleted. By it or anybody: teams and roles. They are kept for 30 days. What the identity provider, or one person, takes without a pause of ten minutes is one loss, for an hour at most."`
-	GetLoss            Operation[Paging, LossWithPeople]        `call:"GET /organizations/:id/losses/:loss" may:"owner teams:read" doc:"Tell who lost what, when, by whom and why"`
-	RestoreLoss        Operation[LossRestoration, LossRestored] `call:"POST /organizations/:id/losses/:loss/restore" may:"owner teams:write" doc:"Give people back what they lost, or a part of it" is:"refuses=409" more:"Places in groups stand beside what the identity provider says, marked, until it adds the person again or the restoration is ended; teams and roles are given by hand, until a group gives them again. SCIM answers what the provider last said. Nobody is reactivated; deleted users are restored one by one."`
-	EndLossRestoration Operation[RestorationEnd, None]          `call:"DELETE /organizations/:id/losses/:loss/restore" may:"owner teams:write" doc:"Take away again what was restored"`
+	ListLosses         Operation[Paging, Losses]                `call:"GET /organizations/:id/losses" may:"owner teams:read" doc:"List the losses of access, newest first" more:"A loss records group memberships that the identity provider removed, accounts that it deactivated or deleted, and teams and roles that anyone removed. Changes by the identity provider or by the same user are combined into one loss until there is a ten-minute pause, for up to one hour. Losses are kept for 30 days."`
+	GetLoss            Operation[Paging, LossWithPeople]        `call:"GET /organizations/:id/losses/:loss" may:"owner teams:read" doc:"Get the details of a loss, including who lost which access and why"`
+	RestoreLoss        Operation[LossRestoration, LossRestored] `call:"POST /organizations/:id/losses/:loss/restore" may:"owner teams:write" doc:"Restore all or part of the access that users lost" is:"refuses=409" more:"Restored group memberships are marked, and apply in addition to the identity provider's data until it adds the user again or you end the restoration. Teams and roles are assigned manually until a group grants them again. SCIM responses still reflect what the identity provider last sent. Deactivated users are not reactivated, and deleted users must be restored individually."`
+	EndLossRestoration Operation[RestorationEnd, None]          `call:"DELETE /organizations/:id/losses/:loss/restore" may:"owner teams:write" doc:"Remove the access that was restored from a loss"`
 }
 
 // Loss is the access that the identity provider or one user removed in a single series of changes.
@@ -15,12 +15,12 @@ type Loss struct {
 	ID          string    `json:"id"`
 	Begun       time.Time `json:"begun_at" label:"begun"`
 	Last        time.Time `json:"last_at" label:"last"`
-	Actor       string    `json:"actor" label:"by" doc:"Who began it: a token or client of the identity provider's, or a person."`
-	People      int       `json:"people" doc:"How many lost something."`
-	Memberships int       `json:"memberships" doc:"Places in groups that they lost."`
-	Much        bool      `json:"much" doc:"It was more than the guard lets pass: owner and operator were told."`
-	Partial     bool      `json:"partial,omitempty" doc:"The oldest of it is not kept any more, to make room."`
-	Restored    int       `json:"restored" doc:"Places in groups that were restored and still stand beside what the identity provider says, and teams and roles that were given back."`
+	Actor       string    `json:"actor" label:"by" doc:"Who started the changes: a token or client of the identity provider, or a user."`
+	People      int       `json:"people" doc:"The number of users who lost access."`
+	Memberships int       `json:"memberships" doc:"The number of group memberships that were lost."`
+	Much        bool      `json:"much" doc:"Whether the loss exceeded the guard's thresholds, in which case the owners and the operator were notified."`
+	Partial     bool      `json:"partial,omitempty" doc:"Whether the oldest details of the loss were discarded to save space."`
+	Restored    int       `json:"restored" doc:"The number of restored group memberships that still apply in addition to the identity provider's data, plus the number of restored teams and roles."`
 	RestoredBy  string    `json:"restored_by,omitempty" label:"restored by"`
 	Until       time.Time `json:"restorable_until" label:"restorable until"`
 	LossCause             // the cause that affected the most users
@@ -28,7 +28,7 @@ type Loss struct {
 
 // LossCause describes why access was lost.
 type LossCause struct {
-	Why string `json:"why,omitempty" doc:"What took it away, in words; of a loss, what took something from the most people."`
+	Why string `json:"why,omitempty" doc:"A human-readable description of the cause. For a whole loss, this is the cause that affected the most users."`
 
 	Reason string `json:"-"` // format string of Why, for translation
 	Values []any  `json:"-"`
@@ -43,8 +43,8 @@ type Losses struct {
 // LossWithPeople is a loss with a page of the affected users.
 type LossWithPeople struct {
 	Loss
-	Steps []LossStep   `json:"steps" label:"-" doc:"What happened, the first first, up to 200."`
-	Users []LossOfUser `json:"users" label:"-" doc:"A page of those who lost something. Who was erased since is missing."`
+	Steps []LossStep   `json:"steps" label:"-" doc:"Up to 200 steps of the loss, oldest first."`
+	Users []LossOfUser `json:"users" label:"-" doc:"A page of the affected users. Users who have since been erased are omitted."`
 	NextPage
 }
 
@@ -53,8 +53,8 @@ type LossStep struct {
 	At      time.Time `json:"at"`
 	Last    time.Time `json:"last_at"`
 	Actor   string    `json:"actor"`
-	Request string    `json:"request_id,omitempty" doc:"Of the first request."`
-	Group   string    `json:"group_id,omitempty" doc:"Through which it was lost."`
+	Request string    `json:"request_id,omitempty" doc:"The ID of the first request in the step."`
+	Group   string    `json:"group_id,omitempty" doc:"The ID of the group through which the access was lost."`
 	People  int       `json:"people"`
 	LossCause
 }
@@ -63,47 +63,47 @@ type LossStep struct {
 type LossOfUser struct {
 	ID       string      `json:"id"`
 	UserName string      `json:"user_name"`
-	State    string      `json:"state" is:"enum=active|deactivated|deleted" doc:"What the user is now. Memberships are restored for active users only."`
-	Account  string      `json:"account,omitempty" is:"enum=deactivated|deleted" doc:"Given where the account itself was taken away."`
+	State    string      `json:"state" is:"enum=active|deactivated|deleted" doc:"The current state of the user. Memberships can be restored only for active users."`
+	Account  string      `json:"account,omitempty" is:"enum=deactivated|deleted" doc:"Set if the account itself was deactivated or deleted."`
 	Groups   []LostGroup `json:"groups"`
-	Lost     []LostThing `json:"lost" doc:"All that the person lost, the first first."`
+	Lost     []LostThing `json:"lost" doc:"Everything that the user lost, oldest first."`
 }
 
 // LostThing is an account, group membership, team membership or role that a user lost.
 type LostThing struct {
-	What    string     `json:"what" is:"enum=account|group|team|role" doc:"group: a place in a group, with what the group leads to; team, role: lost without that."`
-	ID      string     `json:"id,omitempty" doc:"Of the group or team."`
+	What    string     `json:"what" is:"enum=account|group|team|role" doc:"The type of access that was lost. group is a group membership, including the teams and roles that it granted. team and role are used if no group membership was lost."`
+	ID      string     `json:"id,omitempty" doc:"The ID of the group or team."`
 	Name    string     `json:"name,omitempty"`
-	Role    string     `json:"role,omitempty" doc:"In the team or the organization."`
-	Now     string     `json:"now" is:"enum=lost|restored|returned" doc:"restored: an owner gave it back; returned: the person has it again without that."`
-	At      *time.Time `json:"at,omitempty" doc:"Not known of what was lost before v0.6."`
+	Role    string     `json:"role,omitempty" doc:"The role in the team or organization."`
+	Now     string     `json:"now" is:"enum=lost|restored|returned" doc:"The current state. restored: an owner restored the access. returned: the user regained the access in another way."`
+	At      *time.Time `json:"at,omitempty" doc:"When the access was lost. Omitted for losses that were recorded before v0.6."`
 	Actor   string     `json:"actor,omitempty" label:"by"`
-	Request string     `json:"request_id,omitempty" label:"request" doc:"Of the identity provider's request that did it."`
+	Request string     `json:"request_id,omitempty" label:"request" doc:"The ID of the identity provider's request that caused the loss."`
 	LossCause
 }
 
 // LostGroup is a group from which a user was removed.
 type LostGroup struct {
-	ID          string `json:"id,omitempty" doc:"Missing where it is not known any more what the group was."`
+	ID          string `json:"id,omitempty" doc:"The ID of the group. Omitted if the group is no longer known."`
 	DisplayName string `json:"display_name,omitempty"`
-	Now         string `json:"now" is:"enum=lost|restored|returned" doc:"lost: the person is not in the group; restored: an owner restored the place; returned: the identity provider gave it back."`
+	Now         string `json:"now" is:"enum=lost|restored|returned" doc:"The current state. lost: the user is not in the group. restored: an owner restored the membership. returned: the identity provider added the user again."`
 }
 
 // LossRestoration selects the parts of a loss to restore. Only access that matches all filters is restored.
 type LossRestoration struct {
-	Users  []string   `json:"users" is:"items=1000 length=128 text=word" doc:"Ids of those who get back what they lost; none: everybody."`
-	Groups []string   `json:"groups" is:"items=100 length=200 text=name" doc:"Only what was lost through these groups: their names, then or now, or ids."`
-	Since  *time.Time `json:"since" doc:"Only what was lost at this time or later."`
-	Until  *time.Time `json:"until" doc:"Only what was lost at this time or before."`
+	Users  []string   `json:"users" is:"items=1000 length=128 text=word" doc:"The IDs of the users whose access to restore. If empty, all affected users are included."`
+	Groups []string   `json:"groups" is:"items=100 length=200 text=name" doc:"Only restore access that was lost through these groups. Accepts IDs and current or former names."`
+	Since  *time.Time `json:"since" doc:"Only restore access that was lost at or after this time."`
+	Until  *time.Time `json:"until" doc:"Only restore access that was lost at or before this time."`
 }
 
 // LossRestored is the result of restoring a loss.
 type LossRestored struct {
 	Loss
-	LeftOut int `json:"left_out" label:"left out" doc:"How many people got nothing back, because they are deactivated or deleted."`
+	LeftOut int `json:"left_out" label:"left out" doc:"The number of users who were skipped because they are deactivated or deleted."`
 }
 
 // RestorationEnd selects the user whose restored access is removed.
 type RestorationEnd struct {
-	User string `json:"user" is:"length=128 text=word" doc:"Only for this user; not given: for everybody."`
+	User string `json:"user" is:"length=128 text=word" doc:"Only remove the restored access of this user. If omitted, it is removed for all users."`
 }

@@ -10,24 +10,24 @@ import (
 type MoveOperations struct {
 	GetMove       Operation[None, MoveStatus]        `call:"GET /organizations/:id/move" may:"owner organizations:read" doc:"Get the state of an organization's move" is:"after-move"`
 	RequestMove   Operation[Destination, MoveStatus] `call:"PUT /organizations/:id/move" may:"operator region:write" doc:"Ask the owners of an organization to consent to a move" is:"refuses=409"`
-	ConsentToMove Operation[MoveConsent, MoveStatus] `call:"POST /organizations/:id/move/consent" may:"owner organizations:write" doc:"Consent to a move" is:"refuses=409" more:"Only an owner can, or a key that an owner created. The operator cannot, and neither can keys that the operator created."`
-	CancelMove    Operation[None, None]              `call:"DELETE /organizations/:id/move" may:"owner organizations:write" doc:"Decline or cancel a move" is:"refuses=409" more:"Possible unless the organization is frozen."`
-	FreezeMove    Operation[None, MoveStatus]        `call:"POST /organizations/:id/move/freeze" may:"operator region:write" doc:"Stop the writes of an organization, so that the next archive is final" is:"refuses=409"`
-	UnfreezeMove  Operation[None, MoveStatus]        `call:"POST /organizations/:id/move/unfreeze" may:"operator region:write" doc:"Let a frozen organization take writes again" is:"refuses=409" more:"Make sure first that it has not arrived in the other cluster, and that nobody will import its final archive."`
-	CreateArchive Operation[ArchiveOrder, Download]  `call:"POST /organizations/:id/archive" may:"operator region:write" doc:"Get the archive of an organization, encrypted for another cluster" is:"large media=application/jsonl refuses=409" more:"One envelope in each line: the parts, and then the index. Without the index, the archive is incomplete."`
-	FinishMove    Operation[Envelope, MoveStatus]    `call:"POST /organizations/:id/move/finish" may:"operator region:write" doc:"Delete an organization here, given the receipt of the cluster where it arrived" is:"after-move refuses=409"`
+	ConsentToMove Operation[MoveConsent, MoveStatus] `call:"POST /organizations/:id/move/consent" may:"owner organizations:write" doc:"Consent to a move" is:"refuses=409" more:"Only an owner, or an API key that an owner created, can consent. The operator and API keys that the operator created cannot."`
+	CancelMove    Operation[None, None]              `call:"DELETE /organizations/:id/move" may:"owner organizations:write" doc:"Decline or cancel a move" is:"refuses=409" more:"Not allowed while the organization is frozen."`
+	FreezeMove    Operation[None, MoveStatus]        `call:"POST /organizations/:id/move/freeze" may:"operator region:write" doc:"Block writes to an organization so that its next archive is final" is:"refuses=409"`
+	UnfreezeMove  Operation[None, MoveStatus]        `call:"POST /organizations/:id/move/unfreeze" may:"operator region:write" doc:"Allow writes to a frozen organization again" is:"refuses=409" more:"First make sure that the organization has not been imported into the destination cluster, and that its final archive will not be imported later."`
+	CreateArchive Operation[ArchiveOrder, Download]  `call:"POST /organizations/:id/archive" may:"operator region:write" doc:"Download an organization's archive, encrypted for another cluster" is:"large media=application/jsonl refuses=409" more:"Each line holds one envelope: first the parts, then the index. An archive without the index is incomplete."`
+	FinishMove    Operation[Envelope, MoveStatus]    `call:"POST /organizations/:id/move/finish" may:"operator region:write" doc:"Delete a moved organization from this cluster, using the destination's receipt" is:"after-move refuses=409"`
 
-	GetDestination     Operation[None, Destination]  `call:"GET /destination" may:"operator region:read" doc:"Get what another cluster needs to move an organization here"`
+	GetDestination     Operation[None, Destination]  `call:"GET /destination" may:"operator region:read" doc:"Get the details that another cluster needs to move an organization here"`
 	AddArchivePart     Operation[Envelope, None]     `call:"POST /archive-parts" may:"operator region:write" doc:"Upload a part of an archive" is:"large refuses=409"`
 	ListArchiveParts   Operation[None, ArchiveParts] `call:"GET /archive-parts/:organization" may:"operator region:read" doc:"List the uploaded parts of an organization's archives"`
 	DeleteArchiveParts Operation[None, None]         `call:"DELETE /archive-parts/:organization" may:"operator region:write" doc:"Discard the uploaded parts of an organization's archives"`
-	ImportArchive      Operation[Import, Arrival]    `call:"POST /arrivals" may:"operator region:write" doc:"Make an organization from an uploaded archive" is:"large refuses=409" more:"An archive that was made before the organization was frozen is only checked. Repeating the request returns a receipt again."`
+	ImportArchive      Operation[Import, Arrival]    `call:"POST /arrivals" may:"operator region:write" doc:"Create an organization from an uploaded archive" is:"large refuses=409" more:"An archive that was created before the organization was frozen is only validated. Repeating the request returns a receipt again."`
 }
 
 // Destination describes a cluster that organizations can move to. It contains no secrets.
 type Destination struct {
 	Region   string `json:"region" is:"required length=63 text=slug"`
-	Name     string `json:"name" is:"required length=200 text=name" doc:"Of the region."`
+	Name     string `json:"name" is:"required length=200 text=name" doc:"The name of the region."`
 	Cluster  string `json:"cluster" is:"required length=128 text=word"`
 	URL      string `json:"url" is:"required length=2000 text=uri"`
 	LoginURL string `json:"login_url" is:"required length=2000 text=uri"`
@@ -37,19 +37,19 @@ type Destination struct {
 // MoveStatus is the status of an organization's most recent move.
 type MoveStatus struct {
 	State    string       `json:"state" is:"enum=none|requested|consented|frozen|left|arrived"`
-	Other    *Destination `json:"other,omitempty" doc:"Where it goes, or where it arrived from."`
+	Other    *Destination `json:"other,omitempty" doc:"The cluster that the organization is moving to or arrived from."`
 	Modified *time.Time   `json:"updated_at,omitempty" label:"since"`
-	Tasks    []MoveTask   `json:"tasks" doc:"What has to be done after the move; listed until the organization has left."`
+	Tasks    []MoveTask   `json:"tasks" doc:"The manual tasks that the move requires. Listed until the organization has left."`
 
-	WithinRegion bool `json:"within_region,omitempty" label:"-" doc:"The other cluster is in the same region."`
+	WithinRegion bool `json:"within_region,omitempty" label:"-" doc:"Whether the other cluster is in the same region."`
 }
 
 // MoveTask is a manual task that a move requires.
 type MoveTask struct {
 	Who    string `json:"who" is:"enum=operator|owner|people"`
 	What   string `json:"what"`
-	Value  string `json:"value,omitempty" doc:"The new address, or what it is about."`
-	Before bool   `json:"before,omitempty" doc:"It has to be done before the move."`
+	Value  string `json:"value,omitempty" doc:"The new URL, or the name of the affected resource."`
+	Before bool   `json:"before,omitempty" doc:"Whether the task must be completed before the move."`
 }
 
 // IsAddress reports whether Value is a URL to configure, as opposed to a name.
@@ -57,25 +57,25 @@ func (t MoveTask) IsAddress() bool { return strings.Contains(t.Value, "://") }
 
 // MoveConsent is an owner's consent to a move to a specific region.
 type MoveConsent struct {
-	Region string `json:"region" is:"required length=63 text=slug" flag:"to" usage:"id of the region that the organization may move to" doc:"The id of the region that the organization may move to."`
+	Region string `json:"region" is:"required length=63 text=slug" flag:"to" usage:"ID of the region that the organization may move to" doc:"The ID of the region that the organization may move to."`
 }
 
 // ArchiveOrder holds the options for creating an archive.
 type ArchiveOrder struct {
-	Have    []string     `json:"have,omitempty" is:"items=32768 length=22 text=exact" doc:"Parts to leave out, because the other cluster has them."`
-	CopyFor *Destination `json:"copy_for,omitempty" doc:"Makes a copy for this test region: without secrets, webhooks, logs, and people's names and addresses."`
+	Have    []string     `json:"have,omitempty" is:"items=32768 length=22 text=exact" doc:"The IDs of the parts to omit because the destination already has them."`
+	CopyFor *Destination `json:"copy_for,omitempty" doc:"The test region to create a test copy for. A test copy excludes secrets, webhooks, logs, and users' names and email addresses."`
 }
 
 // Envelope is one line of an archive, or a receipt. Only the source and destination clusters can read or modify it.
 type Envelope struct {
-	_            struct{} `is:"open" doc:"Pass it on unchanged."`
+	_            struct{} `is:"open" doc:"An encrypted archive part, index or receipt. Pass it to the other cluster unchanged."`
 	Format       int      `json:"domicile_archive" is:"required" doc:"The version of the format."`
-	Kind         string   `json:"kind" is:"length=32 text=exact" doc:"part, index or receipt."`
+	Kind         string   `json:"kind" is:"length=32 text=exact" doc:"The type of content: part, index or receipt."`
 	Organization string   `json:"organization" is:"length=128 text=exact"`
-	For          string   `json:"for" is:"length=200 text=exact" doc:"Region and cluster."`
+	For          string   `json:"for" is:"length=200 text=exact" doc:"The region and cluster that the envelope is intended for."`
 	FromKey      string   `json:"from_key" is:"length=64 text=exact"`
 	ToKey        string   `json:"to_key" is:"length=64 text=exact"`
-	Part         string   `json:"part,omitempty" is:"length=22 text=exact" doc:"The id of a part."`
+	Part         string   `json:"part,omitempty" is:"length=22 text=exact" doc:"The ID of the part."`
 	Data         string   `json:"data" is:"length=1000000 text=exact"`
 }
 
@@ -94,15 +94,15 @@ type ArchiveParts struct {
 // Import is a request to create an organization from its uploaded archive parts.
 type Import struct {
 	Index Envelope `json:"index" is:"required"`
-	Slug  string   `json:"slug,omitempty" is:"length=63 text=slug" doc:"Another slug, if its own is taken here."`
+	Slug  string   `json:"slug,omitempty" is:"length=63 text=slug" doc:"A new slug for the organization, if its current slug is already in use in this cluster."`
 }
 
 // Arrival is the result of an import.
 type Arrival struct {
-	Outcome string     `json:"outcome" is:"enum=checked|moved|copied" doc:"checked: the archive is not final, and the organization would fit."`
+	Outcome string     `json:"outcome" is:"enum=checked|moved|copied" doc:"The result of the import. checked means that the archive is not final, but the organization could be imported."`
 	ID      string     `json:"id"`
 	Slug    string     `json:"slug"`
 	Users   int        `json:"users"`
 	Tasks   []MoveTask `json:"tasks"`
-	Receipt *Envelope  `json:"receipt,omitempty" doc:"With moved: for the cluster that the organization comes from."`
+	Receipt *Envelope  `json:"receipt,omitempty" doc:"The receipt to pass to the source cluster. Set if the outcome is moved."`
 }

@@ -70,7 +70,7 @@ type Operations struct {
 	}
 
 	Meta struct {
-		GetOpenAPI Operation[None, map[string]any] `call:"GET /openapi.json" doc:"Get this document"`
+		GetOpenAPI Operation[None, map[string]any] `call:"GET /openapi.json" doc:"Get this OpenAPI document"`
 	} `chapter:"Meta"`
 }
 
@@ -161,7 +161,7 @@ func parseSpec(field *reflect.StructField, chapter string, region bool) Spec {
 	authorityName, scope, _ := strings.Cut(field.Tag.Get("may"), " ")
 	minAuthority, ok := authorities[authorityName]
 	if !ok {
-		panic("api: nobody is " + authorityName)
+		panic("api: unknown authority " + authorityName)
 	}
 	spec := Spec{
 		ID: strings.ToLower(field.Name[:1]) + field.Name[1:], Chapter: chapter, Method: method, Path: Base + path, Permission: Permission{minAuthority, scope},
@@ -202,7 +202,7 @@ func (s *Spec) setOption(name, value string, _ bool) {
 	case "refuses":
 		s.ErrorStatuses = parseInts(value)
 	default:
-		panic(fmt.Sprintf("api: %s is %q", s.ID, name))
+		panic(fmt.Sprintf("api: operation %s has unknown option %q", s.ID, name))
 	}
 }
 

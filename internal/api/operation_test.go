@@ -20,9 +20,9 @@ func TestSpec_Endpoint(t *testing.T) {
 func TestOperations_regionVariantRequiresOperator(t *testing.T) {
 	regional, perOrg := Do.Region.TestWebhook, Do.TestWebhook
 	if regional.ID != "testRegionWebhook" || regional.Summary != "Send a webhook of the region a test event" || regional.MinAuthority != Operator || regional.CallsExternalHost {
-		t.Errorf("the region has %+v", regional.Spec)
+		t.Errorf("region operation = %+v", regional.Spec)
 	}
 	if perOrg.ID != "testWebhook" || perOrg.Summary != "Send a webhook of an organization a test event" || perOrg.MinAuthority != Owner || !perOrg.CallsExternalHost {
-		t.Errorf("an organization has %+v", perOrg.Spec)
+		t.Errorf("organization operation = %+v", perOrg.Spec)
 	}
 }

@@ -19,11 +19,11 @@ func TestPatch_changesOnlyGivenFields(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got, err := patch.Apply(current); err != nil || !reflect.DeepEqual(got, want) {
-			t.Errorf("%s makes %+v, %v", text, got, err)
+			t.Errorf("applying %s returned %+v, %v", text, got, err)
 		}
 	}
 	if !current.Plans[0].SCIM || current.Plans[0].Name != "business" {
-		t.Errorf("what a patch was laid over has changed: %+v", current)
+		t.Errorf("Apply modified its argument: %+v", current)
 	}
 	org := OrganizationFields{Name: "Acme", SignIn: SignInPolicy{SessionLifetime: 60, RequireSSO: true}}
 	var patch Patch[OrganizationFields]
@@ -31,9 +31,9 @@ func TestPatch_changesOnlyGivenFields(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got, err := patch.Apply(org); err != nil || got.SignIn != (SignInPolicy{SessionLifetime: 120, RequireSSO: true}) || got.Name != "Acme" {
-		t.Errorf("a policy is patched to %+v, %v", got, err)
+		t.Errorf("patching a nested object returned %+v, %v", got, err)
 	}
 	if json.Unmarshal([]byte(`{"name":1}`), &patch) == nil {
-		t.Error("a number is taken for a name")
+		t.Error("a number was accepted as a name")
 	}
 }

@@ -2,22 +2,22 @@ package api
 
 // Problem is the body of an error response (RFC 9457).
 type Problem struct {
-	_ struct{} `doc:"A problem detail (RFC 9457)."`
+	_ struct{} `doc:"A problem details object (RFC 9457)."`
 
-	Type      string  `json:"type" doc:"about:blank, or urn:domicile:problem: and the kind of problem."`
+	Type      string  `json:"type" doc:"Either about:blank, or urn:domicile:problem: followed by the type of problem."`
 	Title     string  `json:"title"`
 	Status    int     `json:"status"`
 	Detail    string  `json:"detail,omitempty"`
-	Field     string  `json:"field,omitempty" doc:"The member of the body, or the query parameter, at fault."`
-	Also      []Fault `json:"also,omitempty" doc:"What else is wrong with the same request."`
-	RequestID string  `json:"request_id,omitempty" doc:"Finds the request in our logs."`
+	Field     string  `json:"field,omitempty" doc:"The body field or query parameter that caused the error."`
+	Also      []Fault `json:"also,omitempty" doc:"Additional errors in the same request."`
+	RequestID string  `json:"request_id,omitempty" doc:"The ID of the request, for finding it in the server logs."`
 
-	Preview *AccessPreview `json:"access_preview,omitempty" doc:"Where rules were refused because they would change something else than their preview said: what they would change now."`
+	Preview *AccessPreview `json:"access_preview,omitempty" doc:"A new preview. Set if group mappings were rejected because their effect has changed since they were previewed."`
 }
 
 // Fault is a validation error in one field of a request.
 type Fault struct {
-	Field  string `json:"field,omitempty" doc:"The member of the body, or the query parameter, at fault."`
+	Field  string `json:"field,omitempty" doc:"The body field or query parameter that caused the error."`
 	Detail string `json:"detail"`
 }
 

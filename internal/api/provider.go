@@ -4,14 +4,14 @@ import "time"
 
 // Provider is the information that the region stores about an identity provider.
 type Provider struct {
-	_ struct{} `doc:"What the region keeps of an identity provider."`
+	_ struct{} `doc:"The information that the region stores about an identity provider."`
 
 	Issuer          string               `json:"issuer"`
-	Fetched         *time.Time           `json:"fetched_at" label:"discovery document" none:"never" doc:"When its discovery document was had, to an hour."`
-	KeysFetched     *time.Time           `json:"keys_fetched_at" label:"keys" none:"never" doc:"When its keys were had, to ten minutes."`
-	ConnectionCount int                  `json:"connection_count" label:"connections" doc:"Connections to it, of all organizations."`
-	Connections     []ProviderConnection `json:"connections" label:"-" is:"items=20" doc:"Some of them."`
-	Moves           []Move               `json:"moves" label:"-" is:"items=10" doc:"Where its endpoints went to another host, the newest first."`
+	Fetched         *time.Time           `json:"fetched_at" label:"discovery document" none:"never" doc:"When the discovery document was last fetched, accurate to one hour."`
+	KeysFetched     *time.Time           `json:"keys_fetched_at" label:"keys" none:"never" doc:"When the signing keys were last fetched, accurate to ten minutes."`
+	ConnectionCount int                  `json:"connection_count" label:"connections" doc:"The number of connections to the identity provider across all organizations."`
+	Connections     []ProviderConnection `json:"connections" label:"-" is:"items=20" doc:"Up to 20 of the connections."`
+	Moves           []Move               `json:"moves" label:"-" is:"items=10" doc:"The endpoints that moved to another host, newest first."`
 }
 
 // ProviderConnection identifies a connection to an identity provider.
@@ -23,11 +23,11 @@ type ProviderConnection struct {
 
 // Move records that the host of an endpoint in the discovery document changed.
 type Move struct {
-	_ struct{} `doc:"An endpoint that the discovery document named on another host than before."`
+	_ struct{} `doc:"A change to the host of an endpoint in the discovery document."`
 
-	Endpoint string    `json:"endpoint" doc:"Its member of the discovery document."`
-	From     string    `json:"from" doc:"The host before."`
-	To       string    `json:"to" doc:"The host after; empty where the endpoint is named no longer."`
+	Endpoint string    `json:"endpoint" doc:"The name of the endpoint's field in the discovery document."`
+	From     string    `json:"from" doc:"The previous host."`
+	To       string    `json:"to" doc:"The new host. Empty if the endpoint is no longer listed."`
 	At       time.Time `json:"at"`
 }
 
@@ -39,6 +39,6 @@ type Providers struct {
 
 // ProviderQuery selects a page of the region's identity providers.
 type ProviderQuery struct {
-	Issuer string `json:"issuer" is:"text=uri" doc:"Only this one, to the letter."`
+	Issuer string `json:"issuer" is:"text=uri" doc:"Only return the identity provider with exactly this issuer."`
 	Paging
 }

@@ -4,17 +4,17 @@ import "time"
 
 // Quiet is the status of quiet mode, in which a restored region holds back all outgoing messages.
 type Quiet struct {
-	_ struct{} `doc:"Whether the region is quiet: one that was restored sends no mails, webhooks and logouts until an operator says that it is the real one."`
+	_ struct{} `doc:"The status of quiet mode. A restored region sends no emails, webhooks or logout notifications until an operator confirms that it is the production region."`
 
-	Since    *time.Time `json:"since" label:"quiet since" none:"not quiet" doc:"When it was restored. null: it is not quiet."`
-	Mails    int        `json:"mails" doc:"That wait."`
-	Logouts  int        `json:"logouts" doc:"That wait for applications."`
-	Webhooks int        `json:"webhooks" doc:"That wait for events, or will."`
+	Since    *time.Time `json:"since" label:"quiet since" none:"not quiet" doc:"When the region was restored. Null if the region is not in quiet mode."`
+	Mails    int        `json:"mails" doc:"The number of pending emails."`
+	Logouts  int        `json:"logouts" doc:"The number of pending logout notifications for applications."`
+	Webhooks int        `json:"webhooks" doc:"The number of webhooks whose current or future events are held back."`
 }
 
 // EndQuiet holds the options for ending quiet mode.
 type EndQuiet struct {
-	_ struct{} `doc:"What becomes of what waited in a restored region."`
+	_ struct{} `doc:"How to handle the messages that were held back in quiet mode."`
 
-	Drop bool `json:"drop,omitempty" flag:"drop" usage:"forget the mails and logouts that wait" doc:"Forget the mails and logouts that wait, instead of sending them. Webhooks get all events in any case, because applications rely on having each."`
+	Drop bool `json:"drop,omitempty" flag:"drop" usage:"discard pending emails and logout notifications" doc:"Whether to discard pending emails and logout notifications instead of sending them. Webhooks always receive all events, because applications rely on a complete feed."`
 }

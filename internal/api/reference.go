@@ -3,7 +3,7 @@ package api
 // ReferenceOperations are the operations on reference IDs, which identify users and teams in the operator's own
 // database.
 type ReferenceOperations struct {
-	PutReferenceIds Operation[References, None] `call:"PUT /organizations/:id/reference-ids" may:"operator people:write" doc:"Give users and teams the ids that they have in your own database" is:"large refuses=403|409" more:"All or none, up to 1,000 at a time. Those that are not listed keep theirs. For teams a key needs teams:write, too."`
+	PutReferenceIds Operation[References, None] `call:"PUT /organizations/:id/reference-ids" may:"operator people:write" doc:"Set the IDs that users and teams have in your own database" is:"large refuses=403|409" more:"Sets up to 1,000 reference IDs at a time, atomically. Users and teams that are not listed are left unchanged. To set the reference IDs of teams, an API key also needs the teams:write permission."`
 }
 
 // References is a request to set reference IDs.
@@ -14,6 +14,6 @@ type References struct {
 
 // Reference maps a user or team to its ID in the operator's own database.
 type Reference struct {
-	ID          string `json:"id" is:"required length=128 text=word" doc:"Of the user or team."`
-	ReferenceID string `json:"reference_id" is:"required length=128 text=word" doc:"No other user, or no other team, of the organization has the same. Empty removes it."`
+	ID          string `json:"id" is:"required length=128 text=word" doc:"The ID of the user or team."`
+	ReferenceID string `json:"reference_id" is:"required length=128 text=word" doc:"The ID in your own database. Must be unique among the organization's users, or among its teams. An empty string removes the reference ID."`
 }

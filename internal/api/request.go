@@ -4,50 +4,50 @@ import "time"
 
 // RequestOperations are the operations on connection requests.
 type RequestOperations struct {
-	GetConnectionSetup        Operation[None, ConnectionSetup]                           `call:"GET /organizations/:id/connection-setup" may:"break-glass sign-in:read" doc:"Tell which addresses the next new connection will have" more:"To register them at the provider before the connection is asked for: createConnectionRequest."`
-	CreateConnectionRequest   Operation[Patch[NewConnectionRequest], ConnectionRequest]  `call:"POST /organizations/:id/connection-requests" may:"break-glass sign-in:set-up" doc:"Ask for a connection to an identity provider" is:"made asks-others refuses=403|409|429" more:"A draft: nothing changes before it was submitted, approved by the operator and activated. The provider's discovery document is fetched at once; what it says is in the answer, with the addresses to register there."`
+	GetConnectionSetup        Operation[None, ConnectionSetup]                           `call:"GET /organizations/:id/connection-setup" may:"break-glass sign-in:read" doc:"Get the URLs that the next new connection will use" more:"Use this to register the URLs at the identity provider before you call createConnectionRequest."`
+	CreateConnectionRequest   Operation[Patch[NewConnectionRequest], ConnectionRequest]  `call:"POST /organizations/:id/connection-requests" may:"break-glass sign-in:set-up" doc:"Request a connection to an identity provider" is:"made asks-others refuses=403|409|429" more:"Creates a draft, which has no effect until it is submitted, approved by the operator, and activated. The identity provider's discovery document is fetched immediately. The response summarizes it and lists the URLs to register at the identity provider."`
 	ListConnectionRequests    Operation[None, ConnectionRequests]                        `call:"GET /organizations/:id/connection-requests" may:"break-glass sign-in:read" doc:"List an organization's connection requests"`
-	GetConnectionRequest      Operation[None, ConnectionRequest]                         `call:"GET /organizations/:id/connection-requests/:request" may:"break-glass sign-in:read" doc:"Get a connection request and what it would change"`
-	EditConnectionRequest     Operation[Patch[ConnectionRequestEdit], ConnectionRequest] `call:"PUT /organizations/:id/connection-requests/:request" may:"break-glass sign-in:set-up" doc:"Change a connection request" is:"asks-others refuses=403|409|412|429" more:"It is a draft again. Without client_secret the old one is kept, as long as issuer and client_id stay the same; an edit that would lose it is refused (400)."`
-	DeleteConnectionRequest   Operation[None, None]                                      `call:"DELETE /organizations/:id/connection-requests/:request" may:"break-glass sign-in:write" doc:"Delete a connection request that is not in force" is:"refuses=409"`
-	CheckConnectionRequest    Operation[None, Discovery]                                 `call:"GET /organizations/:id/connection-requests/:request/discovery" may:"break-glass sign-in:read" doc:"Ask the provider again what it says about itself" is:"asks-others refuses=400|429"`
-	SubmitConnectionRequest   Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/submit" may:"break-glass sign-in:set-up" doc:"Submit a connection request for review" is:"refuses=403|409|412" more:"From draft or changes_requested."`
-	WithdrawConnectionRequest Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/withdraw" may:"break-glass sign-in:write" doc:"Make a connection request a draft again" is:"refuses=403|409|412" more:"From submitted, changes_requested or approved."`
-	ReturnConnectionRequest   Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/return" may:"operator sign-in:write" doc:"Request changes to a connection request" is:"refuses=403|409|412" more:"From submitted. The note says what has to change; it is mailed."`
-	ApproveConnectionRequest  Operation[ConnectionRequestApproval, ConnectionRequest]    `call:"POST /organizations/:id/connection-requests/:request/approve" may:"operator sign-in:write" doc:"Approve a connection request" is:"refuses=403|409|412" more:"From submitted. The version must be the one that was reviewed. Its domains need not be proved yet: they lead nobody before."`
-	ActivateConnectionRequest Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/activate" may:"break-glass sign-in:write" doc:"Put an approved connection request in force" is:"refuses=403|409|412" more:"The connection, the organization's break-glass addresses and its telephone policy are as the request says, at once."`
-	DisableConnectionRequest  Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/disable" may:"operator sign-in:write" doc:"Turn a connection off" is:"refuses=403|409|412" more:"From active. The sessions that came through the connection end."`
-	EnableConnectionRequest   Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/enable" may:"operator sign-in:write" doc:"Turn a disabled connection on again" is:"refuses=403|409|412" more:"From disabled."`
+	GetConnectionRequest      Operation[None, ConnectionRequest]                         `call:"GET /organizations/:id/connection-requests/:request" may:"break-glass sign-in:read" doc:"Get a connection request and the changes that it would make"`
+	EditConnectionRequest     Operation[Patch[ConnectionRequestEdit], ConnectionRequest] `call:"PUT /organizations/:id/connection-requests/:request" may:"break-glass sign-in:set-up" doc:"Update a connection request" is:"asks-others refuses=403|409|412|429" more:"The request returns to the draft state. If client_secret is omitted, the existing secret is kept, provided that issuer and client_id are unchanged. An update that would leave the request without its secret fails with 400."`
+	DeleteConnectionRequest   Operation[None, None]                                      `call:"DELETE /organizations/:id/connection-requests/:request" may:"break-glass sign-in:write" doc:"Delete a connection request that is not active" is:"refuses=409"`
+	CheckConnectionRequest    Operation[None, Discovery]                                 `call:"GET /organizations/:id/connection-requests/:request/discovery" may:"break-glass sign-in:read" doc:"Fetch the identity provider's discovery document again" is:"asks-others refuses=400|429"`
+	SubmitConnectionRequest   Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/submit" may:"break-glass sign-in:set-up" doc:"Submit a connection request for review" is:"refuses=403|409|412" more:"The request must be in the draft or changes_requested state."`
+	WithdrawConnectionRequest Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/withdraw" may:"break-glass sign-in:write" doc:"Withdraw a connection request and make it a draft again" is:"refuses=403|409|412" more:"The request must be in the submitted, changes_requested or approved state."`
+	ReturnConnectionRequest   Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/return" may:"operator sign-in:write" doc:"Request changes to a connection request" is:"refuses=403|409|412" more:"The request must be in the submitted state. The note, which explains what must change, is sent by email."`
+	ApproveConnectionRequest  Operation[ConnectionRequestApproval, ConnectionRequest]    `call:"POST /organizations/:id/connection-requests/:request/approve" may:"operator sign-in:write" doc:"Approve a connection request" is:"refuses=403|409|412" more:"The request must be in the submitted state, and version must be the version that you reviewed. The request's domains do not have to be verified yet, but they route no users until they are."`
+	ActivateConnectionRequest Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/activate" may:"break-glass sign-in:write" doc:"Activate an approved connection request" is:"refuses=403|409|412" more:"Immediately applies the request to the connection and to the organization's break-glass addresses and phone policy."`
+	DisableConnectionRequest  Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/disable" may:"operator sign-in:write" doc:"Disable the connection of a connection request" is:"refuses=403|409|412" more:"The request must be in the active state. Ends all sessions that were created through the connection."`
+	EnableConnectionRequest   Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/enable" may:"operator sign-in:write" doc:"Enable the disabled connection of a connection request" is:"refuses=403|409|412" more:"The request must be in the disabled state."`
 	ReviewConnectionRequests  Operation[ConnectionRequestQuery, ConnectionRequests]      `call:"GET /connection-requests" may:"operator sign-in:read" doc:"List the connection requests of all organizations"`
 }
 
 // RequestFields holds the editable fields of a connection request.
 type RequestFields struct {
 	Registration
-	ClientSecret Secret      `json:"client_secret" is:"length=2048 writeonly text=credential" flag:"client-secret-file" usage:"file with our client secret there, - for standard input; without it the one that is there is kept" doc:"Required for a new connection and when issuer or client_id change; else the old one is kept."`
-	Domains      []string    `json:"domains" is:"items=100 length=253 text=domain" flag:"domain" usage:"domain whose people come through it" doc:"Associated domains: whose people come through the connection, and for whose addresses its provider is authoritative. Those that the organization does not have are claimed; they count once they are proved. Each leads to one enabled connection."`
-	BreakGlass   []string    `json:"break_glass" is:"items=5 length=254 text=email" flag:"break-glass" usage:"address for when the provider fails, in one of the domains" doc:"Addresses that may sign in, to the settings of sign-in only, when the identity provider fails; each in one of the domains or below one."`
+	ClientSecret Secret      `json:"client_secret" is:"length=2048 writeonly text=credential" flag:"client-secret-file" usage:"file containing the client secret, or - for standard input; if omitted, the existing secret is kept" doc:"The client secret. Required for a new connection and when issuer or client_id changes. Otherwise, omit it to keep the existing secret."`
+	Domains      []string    `json:"domains" is:"items=100 length=253 text=domain" flag:"domain" usage:"domain whose users sign in through this connection" doc:"The domains whose users sign in through this connection. The identity provider is authoritative for their email addresses. Domains that the organization does not have yet are claimed, and take effect once they are verified. A domain can belong to only one enabled connection."`
+	BreakGlass   []string    `json:"break_glass" is:"items=5 length=254 text=email" flag:"break-glass" usage:"email address in one of the domains that can sign in if the identity provider fails" doc:"The email addresses that can sign in if the identity provider fails, with access to the sign-in settings only. Each must be in one of the organization's domains or their subdomains."`
 	Phone        PhonePolicy `json:"phone"`
 
-	FreeDomains bool `json:"free_domains" doc:"Refuse at once domains that lead to another connection. Without it that is said when the request is put in force, and they may be free by then."`
+	FreeDomains bool `json:"free_domains" doc:"Whether to reject the request immediately if one of its domains belongs to another connection. By default, this is checked only on activation, when the domains may have become available."`
 
-	DirectorySync bool `json:"directory_sync" flag:"directory-sync" usage:"ask for SCIM too" doc:"Ask for SCIM too: it is approved with the request, and an owner can activate it once the connection is active."`
+	DirectorySync bool `json:"directory_sync" flag:"directory-sync" usage:"also request SCIM" doc:"Whether to also request SCIM. It is approved together with the request, and an owner can activate it once the connection is active."`
 }
 
 // NewConnectionRequest creates a connection request in the draft state.
 type NewConnectionRequest struct {
-	_ struct{} `doc:"What is not given, or is as in force, stays as it is, whatever it is by the time the request is put in force."`
+	_ struct{} `doc:"Fields that are omitted or equal to the active settings are not part of the request. They keep whatever value they have when the request is activated."`
 
 	RequestFields
-	Connection string `json:"connection" is:"length=128 text=word" doc:"The connection that it changes; a new one when not given. issuer and client_id are required for a new one."`
+	Connection string `json:"connection" is:"length=128 text=word" doc:"The ID of the connection to change. Omit it to request a new connection, in which case issuer and client_id are required."`
 }
 
 // ConnectionRequestEdit updates the fields of a connection request.
 type ConnectionRequestEdit struct {
-	_ struct{} `doc:"What is not given, or is as in force, stays as it is, whatever it is by the time the request is put in force. The request is a draft again."`
+	_ struct{} `doc:"Fields that are omitted or equal to the active settings are not changed by the request. They keep whatever value they have when the request is activated. The request returns to the draft state."`
 
 	RequestFields
-	Version uint64 `json:"version" is:"max=9007199254740992" doc:"Names what was read: another version than the present one is refused (412). Without one, or with 0, whatever is there counts."`
+	Version uint64 `json:"version" is:"max=9007199254740992" doc:"The version that you last read. If it is not the current version, the request fails with 412. If omitted or 0, the version is not checked."`
 }
 
 // ConnectionRequest is a connection request and the changes that it would make. It does not include the client secret.
@@ -57,22 +57,22 @@ type ConnectionRequest struct {
 	Connection   string                 `json:"connection"`
 	State        string                 `json:"state" is:"enum=draft|submitted|changes_requested|approved|active|disabled"`
 	Registration
-	ClientSecret string                    `json:"client_secret_state" label:"client secret" is:"enum=given|kept|missing|not_needed" doc:"Which client secret the connection would have: the request's, its own as before, none yet, or none because it needs none."`
+	ClientSecret string                    `json:"client_secret_state" label:"client secret" is:"enum=given|kept|missing|not_needed" doc:"The client secret that the connection would use. given: the secret in this request. kept: the connection's existing secret. missing: no secret has been provided yet. not_needed: the connection does not use a secret."`
 	Domains      []ConnectionRequestDomain `json:"domains" label:"domain"`
 	BreakGlass   []string                  `json:"break_glass" label:"break-glass"`
 	Phone        PhonePolicy               `json:"phone" label:"phone" none:"stays as provisioned"`
 
-	DirectorySync bool `json:"directory_sync" label:"directory sync" doc:"SCIM is asked for too."`
+	DirectorySync bool `json:"directory_sync" label:"directory sync" doc:"Whether SCIM is also requested."`
 	ConnectionSetup
-	Changes   []Change   `json:"changes" label:"-" doc:"What putting it in force would change."`
-	Note      string     `json:"note" doc:"What the reviewer said last."`
-	Author    string     `json:"author" doc:"Who changed it last, as an id."`
-	Reviewer  string     `json:"reviewer" doc:"Who reviewed it last, as an id."`
+	Changes   []Change   `json:"changes" label:"-" doc:"The changes that activating the request would make."`
+	Note      string     `json:"note" doc:"The reviewer's most recent note."`
+	Author    string     `json:"author" doc:"The ID of the actor who last changed the request."`
+	Reviewer  string     `json:"reviewer" doc:"The ID of the actor who last reviewed the request."`
 	Created   time.Time  `json:"created_at"`
 	Modified  time.Time  `json:"updated_at"`
-	Version   uint64     `json:"version" doc:"Grows with every change."`
+	Version   uint64     `json:"version" doc:"The version of the request, which increases with every change."`
 	Discovery *Discovery `json:"discovery,omitempty" label:"-"`
-	Refused   bool       `json:"client_refused,omitempty" label:"-" doc:"After it was put in force: the provider does not know the client, or refuses its secret."`
+	Refused   bool       `json:"client_refused,omitempty" label:"-" doc:"Set after activation if the identity provider does not recognize the client or rejects its secret."`
 }
 
 // ConnectionRequestOwner is the organization that made a request.
@@ -85,13 +85,13 @@ type ConnectionRequestOwner struct {
 // ConnectionRequestDomain is a domain that the requested connection would serve.
 type ConnectionRequestDomain struct {
 	Name    string `json:"name"`
-	State   string `json:"state" is:"enum=pending|verified|lost|accepted|unclaimed" doc:"pending: claimed and not proved. verified: proved. lost: it was proved, and the record has gone for good. accepted: the operator gave it; nobody proved it. unclaimed: a request names it, and its claim was given up."`
-	Belongs bool   `json:"belongs" label:"leads people here" doc:"It leads people to the organization now."`
+	State   string `json:"state" is:"enum=pending|verified|lost|accepted|unclaimed" doc:"The state of the domain. pending: claimed but not yet verified. verified: verified through DNS. lost: previously verified, but the record has been missing for too long. accepted: added by the operator without verification. unclaimed: listed in a connection request, but the claim was removed."`
+	Belongs bool   `json:"belongs" label:"leads people here" doc:"Whether the domain currently routes users to the organization."`
 }
 
 // Change is a field that a connection request would change.
 type Change struct {
-	_ struct{} `doc:"One field that would change; null is nothing. Of a client secret it says that it would."`
+	_ struct{} `doc:"A field that the request would change. Null means no value. For a client secret, only the fact that it would change is shown."`
 
 	Field string `json:"field" is:"required"`
 	From  any    `json:"from" is:"required"`
@@ -106,33 +106,33 @@ type ConnectionRequests struct {
 
 // ConnectionRequestStep is the input of the operations that change the state of a connection request.
 type ConnectionRequestStep struct {
-	Version uint64 `json:"version" is:"max=9007199254740992" flag:"version" usage:"the version that was reviewed (required)" doc:"Names what was read: another version than the present one is refused (412). Without one, or with 0, whatever is there counts."`
-	Note    string `json:"note" is:"length=2000 text=prose" flag:"note" usage:"words to the owner; required to return a request" doc:"The reviewer's words; required to return a request."`
+	Version uint64 `json:"version" is:"max=9007199254740992" flag:"version" usage:"version of the request that you reviewed (required)" doc:"The version that you last read. If it is not the current version, the request fails with 412. If omitted or 0, the version is not checked."`
+	Note    string `json:"note" is:"length=2000 text=prose" flag:"note" usage:"note to the owner; required when returning a request" doc:"The reviewer's note. Required when returning a request."`
 }
 
 // ConnectionRequestApproval is the input for approving a connection request.
 type ConnectionRequestApproval struct {
 	ConnectionRequestStep
-	TrustSharedCallback bool `json:"trust_shared_callback" flag:"trust-shared-callback" usage:"trust a provider that uses the shared redirect address and does not say who it is in its answers (RFC 9207)" doc:"The operator trusts a provider that uses the shared redirect address and does not say who it is in its answers (RFC 9207); without it such a connection is refused (409). The audit log says that it was given."`
+	TrustSharedCallback bool `json:"trust_shared_callback" flag:"trust-shared-callback" usage:"trust an identity provider that uses the shared redirect URI but does not identify itself in its responses (RFC 9207)" doc:"Whether to trust an identity provider that uses the shared redirect URI but does not identify itself in its responses (RFC 9207). Without this, such a connection is rejected with 409. The decision is recorded in the audit log."`
 }
 
 // ConnectionRequestQuery selects a page of the connection requests of all organizations.
 type ConnectionRequestQuery struct {
-	State string `json:"state" is:"enum=draft|submitted|changes_requested|approved|active|disabled" flag:"state" usage:"of all organizations': draft, submitted, changes_requested, approved, active or disabled" doc:"Only requests in this state."`
+	State string `json:"state" is:"enum=draft|submitted|changes_requested|approved|active|disabled" flag:"state" usage:"when listing all organizations, only requests in this state: draft, submitted, changes_requested, approved, active or disabled" doc:"Only return requests in this state."`
 	Paging
 }
 
 // Review is a request that is waiting for the operator's review.
 type Review struct {
-	_ struct{} `doc:"A request that waits for the operator: for a connection, or for SCIM alone."`
+	_ struct{} `doc:"A request that is waiting for the operator's review, either for a connection or for SCIM alone."`
 
 	Organization  ConnectionRequestOwner `json:"organization"`
 	Kind          string                 `json:"kind" is:"enum=connection|directory_sync"`
-	DirectorySync bool                   `json:"directory_sync" doc:"SCIM is asked for, alone or with the connection."`
-	ID            string                 `json:"id" doc:"Of the connection request; empty for SCIM alone."`
-	Issuer        string                 `json:"issuer" doc:"Of the connection that is asked for."`
-	Version       uint64                 `json:"version,omitempty" doc:"Of the connection request, to approve or return it with."`
-	Since         *time.Time             `json:"since" doc:"Since when it waits."`
+	DirectorySync bool                   `json:"directory_sync" doc:"Whether SCIM is requested, either alone or with the connection."`
+	ID            string                 `json:"id" doc:"The ID of the connection request. Empty if only SCIM is requested."`
+	Issuer        string                 `json:"issuer" doc:"The issuer of the requested connection."`
+	Version       uint64                 `json:"version,omitempty" doc:"The version of the connection request. Pass it when you approve or return the request."`
+	Since         *time.Time             `json:"since" doc:"When the request started waiting for review."`
 }
 
 // Reviews is a page of pending reviews.
@@ -143,5 +143,5 @@ type Reviews struct {
 
 // ProvisioningReview is the input for approving or returning a request for SCIM.
 type ProvisioningReview struct {
-	Note string `json:"note" is:"length=2000 text=prose" flag:"note" usage:"words to the owner; required to return a request" doc:"Words to the owner, who gets them by mail; required to return a request."`
+	Note string `json:"note" is:"length=2000 text=prose" flag:"note" usage:"note to the owner; required when returning a request" doc:"A note that is emailed to the owner. Required when returning a request."`
 }

@@ -4,10 +4,10 @@ import "time"
 
 // ResidencyOperations are the operations that report where a region's data is stored and which keys encrypt it.
 type ResidencyOperations struct {
-	GetResidency  Operation[None, Residency] `call:"GET /residency" may:"operator region:read" doc:"Get where the region's data is, whom its nodes call, and who administers it"`
-	SaveResidency Operation[None, Download]  `call:"GET /residency.txt" may:"operator region:read" doc:"Get the residency report, signed" is:"media=text/plain"`
-	GetKeyring    Operation[None, Keyring]   `call:"GET /keyring" may:"operator region:read" doc:"Get what is sealed with each key of the key ring"`
-	Reseal        Operation[None, Keyring]   `call:"POST /keyring/reseal" may:"operator region:write" doc:"Seal all stored secrets with the active key" is:"refuses=409" more:"Every node must answer, and have the same active key. Repeat the request if it takes too long: it continues."`
+	GetResidency  Operation[None, Residency] `call:"GET /residency" may:"operator region:read" doc:"Report where the region's data is stored, which hosts its nodes contact, and who administers it"`
+	SaveResidency Operation[None, Download]  `call:"GET /residency.txt" may:"operator region:read" doc:"Download the signed residency report" is:"media=text/plain"`
+	GetKeyring    Operation[None, Keyring]   `call:"GET /keyring" may:"operator region:read" doc:"Get the usage of each encryption key in the key ring"`
+	Reseal        Operation[None, Keyring]   `call:"POST /keyring/reseal" may:"operator region:write" doc:"Re-encrypt all stored secrets with the active key" is:"refuses=409" more:"All nodes must be reachable and have the same active key. If the request times out, repeat it to continue where it stopped."`
 }
 
 // ResidencyTitle is the first line of a signed report.
@@ -21,47 +21,47 @@ type Residency struct {
 	Cluster        string        `json:"cluster"`
 	Organizations  int           `json:"organizations"`
 	Nodes          []NodeReport  `json:"nodes"`
-	Backups        []Backup      `json:"backups" doc:"Those that are kept by schedule, and the copies of deleted organizations."`
+	Backups        []Backup      `json:"backups" doc:"The stored scheduled backups and the saved copies of deleted organizations."`
 	Keyring        Keyring       `json:"keyring"`
-	Administrators []RegionAdmin `json:"administrators" doc:"The region's own keys."`
-	Transfers      []Transfer    `json:"transfers" doc:"Backups and archives that were downloaded, and organizations that moved, as far back as the audit log reaches."`
+	Administrators []RegionAdmin `json:"administrators" doc:"The region's API keys."`
+	Transfers      []Transfer    `json:"transfers" doc:"Downloads of backups and archives, and moves of organizations, for the period that the audit log covers."`
 }
 
 // NodeReport is one node's part of the residency report.
 type NodeReport struct {
 	Node    string `json:"node"`
 	Address string `json:"address"`
-	Problem string `json:"problem,omitempty" doc:"Why the rest is missing."`
+	Problem string `json:"problem,omitempty" doc:"The reason why the node's details are missing."`
 
 	Version       string    `json:"version"`
-	Machine       string    `json:"machine" doc:"Its host name."`
-	Volume        string    `json:"volume" doc:"The data directory, and the file system that has it."`
+	Machine       string    `json:"machine" doc:"The host name of the node."`
+	Volume        string    `json:"volume" doc:"The data directory and the file system that contains it."`
 	KeyringFrom   string    `json:"keyring_from"`
-	Keys          []string  `json:"keys" doc:"The ids of those in its key ring."`
-	KeyringError  string    `json:"keyring_error,omitempty" doc:"Why it did not load the key ring that its file or command has now."`
+	Keys          []string  `json:"keys" doc:"The IDs of the keys in the node's key ring."`
+	KeyringError  string    `json:"keyring_error,omitempty" doc:"Why the node could not load the current key ring from its file or command."`
 	ActiveKey     string    `json:"active_key"`
-	Resealed      bool      `json:"resealed" doc:"Its log and snapshots need no key but the active one."`
-	OperatorToken bool      `json:"operator_token" doc:"It takes the operator's token."`
+	Resealed      bool      `json:"resealed" doc:"Whether the node's log and snapshots depend only on the active key."`
+	OperatorToken bool      `json:"operator_token" doc:"Whether the node accepts the operator token."`
 	Allowed       []Allowed `json:"allowed"`
 	Since         time.Time `json:"counts_since"`
 	Called        []Called  `json:"called"`
 
-	BackupWarnings []string `json:"backup_warnings,omitempty" doc:"The codes of its warnings about scheduled backups, as in the last backup."`
+	BackupWarnings []string `json:"backup_warnings,omitempty" doc:"The codes of the node's warnings about scheduled backups. They are the same codes that getLastBackup returns."`
 }
 
 // Allowed lists the destinations of one kind that the configuration allows a node to contact.
 type Allowed struct {
 	Kind string `json:"kind"`
-	Gets string `json:"gets" doc:"What is sent there."`
-	To   string `json:"to" doc:"Empty: nobody is called."`
+	Gets string `json:"gets" doc:"The data that is sent to these destinations."`
+	To   string `json:"to" doc:"The allowed destinations. Empty if none are contacted."`
 }
 
 // Called is a destination that a node has connected to.
 type Called struct {
 	Kind    string    `json:"kind"`
 	Host    string    `json:"host"`
-	Address string    `json:"address" doc:"IP address and port."`
-	Count   uint64    `json:"count" doc:"Connections, or DNS questions."`
+	Address string    `json:"address" doc:"The IP address and port."`
+	Count   uint64    `json:"count" doc:"The number of connections or DNS queries."`
 	First   time.Time `json:"first_at"`
 	Last    time.Time `json:"last_at"`
 }
@@ -70,8 +70,8 @@ type Called struct {
 type RegionAdmin struct {
 	ID            string     `json:"id"`
 	Name          string     `json:"name"`
-	Rights        []string   `json:"rights" doc:"None: all."`
-	Organizations []string   `json:"organizations" doc:"Those that it is limited to; none: all."`
+	Rights        []string   `json:"rights" doc:"The permissions of the key. If empty, the key has all permissions."`
+	Organizations []string   `json:"organizations" doc:"The organizations that the key is limited to. If empty, the key is not limited."`
 	LastUsed      *time.Time `json:"last_used_at"`
 	LastIP        string     `json:"last_ip"`
 }
@@ -82,14 +82,14 @@ type Transfer struct {
 	Actor   string    `json:"actor"`
 	Event   string    `json:"event"`
 	Subject string    `json:"subject"`
-	Cluster string    `json:"cluster" doc:"The other one, with its region."`
+	Cluster string    `json:"cluster" doc:"The other cluster and its region."`
 }
 
 // Keyring reports which data still depends on each encryption key.
 type Keyring struct {
 	Keys    []SealingKey   `json:"keys"`
-	Unknown []string       `json:"unknown" doc:"Nodes and backups of which it is not known which keys they need."`
-	Errors  []KeyringError `json:"errors,omitempty" doc:"Nodes that did not load the key ring that their file or command has now."`
+	Unknown []string       `json:"unknown" doc:"The nodes and backups whose required keys could not be determined."`
+	Errors  []KeyringError `json:"errors,omitempty" doc:"The nodes that could not load the current key ring from their file or command."`
 }
 
 // KeyringError explains why a node is still using its previous key ring.
@@ -101,9 +101,9 @@ type KeyringError struct {
 // SealingKey is an encryption key in the key ring.
 type SealingKey struct {
 	ID      string   `json:"id"`
-	Loaded  []string `json:"loaded_on" doc:"The nodes that have it in their key ring."`
-	Active  []string `json:"active_on" doc:"The nodes that seal with it."`
+	Loaded  []string `json:"loaded_on" doc:"The nodes that have this key in their key ring."`
+	Active  []string `json:"active_on" doc:"The nodes that use this key to encrypt new data."`
 	Secrets int      `json:"secrets"`
-	Backups int      `json:"backups" doc:"Of those that are kept by schedule, and of the copies of deleted organizations."`
-	Unused  bool     `json:"unused" doc:"Nothing is left under it."`
+	Backups int      `json:"backups" doc:"The number of stored scheduled backups and copies of deleted organizations that depend on this key."`
+	Unused  bool     `json:"unused" doc:"Whether no data depends on this key anymore."`
 }

@@ -4,22 +4,22 @@ import "time"
 
 // RoleOperations are the operations on the region's custom roles.
 type RoleOperations struct {
-	CreateRole Operation[NewRole, Role]           `call:"POST /roles" may:"operator teams:write" doc:"Add a role that counts in your applications" is:"made refuses=409" more:"People have it beside owner, administrator or member."`
-	ListRoles  Operation[None, Roles]             `call:"GET /roles" may:"operator teams:read" doc:"List the roles that were added"`
+	CreateRole Operation[NewRole, Role]           `call:"POST /roles" may:"operator teams:write" doc:"Create a custom role for your applications" is:"made refuses=409" more:"Users have custom roles in addition to owner, administrator or member."`
+	ListRoles  Operation[None, Roles]             `call:"GET /roles" may:"operator teams:read" doc:"List the custom roles"`
 	GetRole    Operation[None, Role]              `call:"GET /roles/:role" may:"operator teams:read" doc:"Get a role"`
-	UpdateRole Operation[Patch[RoleFields], Role] `call:"PATCH /roles/:role" may:"operator teams:write" doc:"Change a role"`
-	DeleteRole Operation[None, None]              `call:"DELETE /roles/:role" may:"operator teams:write" doc:"Delete a role that nobody has" is:"refuses=409" more:"Refused while somebody has it, or a group leads to it."`
+	UpdateRole Operation[Patch[RoleFields], Role] `call:"PATCH /roles/:role" may:"operator teams:write" doc:"Update a role"`
+	DeleteRole Operation[None, None]              `call:"DELETE /roles/:role" may:"operator teams:write" doc:"Delete an unused role" is:"refuses=409" more:"Fails if a user has the role or a group is mapped to it."`
 }
 
 // RoleFields holds the editable fields of a custom role.
 type RoleFields struct {
-	Name        string `json:"name" is:"required length=200 text=name" flag:"name" usage:"what to call it"`
-	Description string `json:"description" is:"length=300 text=prose" flag:"description" usage:"what somebody with this role may do"`
+	Name        string `json:"name" is:"required length=200 text=name" flag:"name" usage:"display name of the role"`
+	Description string `json:"description" is:"length=300 text=prose" flag:"description" usage:"description of what users with this role can do"`
 }
 
 // NewRole is a request to add a custom role to the region.
 type NewRole struct {
-	ID string `json:"id" is:"required length=63 text=word" flag:"id" usage:"what applications call it" doc:"What applications call it: lower-case letters, digits, inner hyphens. It never changes."`
+	ID string `json:"id" is:"required length=63 text=word" flag:"id" usage:"ID of the role, as applications receive it" doc:"The ID of the role, as applications receive it. It can contain lowercase letters, digits and hyphens, but cannot start or end with a hyphen. Cannot be changed later."`
 	RoleFields
 }
 

@@ -8,18 +8,18 @@ import (
 
 // SchemaOperations are the operations on SCIM extension schemas.
 type SchemaOperations struct {
-	PutSchema    Operation[ExtensionSchema, PutSchema] `call:"PUT /organizations/:id/schemas/:urn" may:"owner directory-sync:write" doc:"Make or widen an extension schema" is:"large refuses=409" more:"Answers 201 for a new schema. Of one that is there, attributes may be added; descriptions, canonical values, reference types and the moment of return may change."`
+	PutSchema    Operation[ExtensionSchema, PutSchema] `call:"PUT /organizations/:id/schemas/:urn" may:"owner directory-sync:write" doc:"Create or extend an extension schema" is:"large refuses=409" more:"Returns 201 for a new schema. For an existing schema, you can add attributes, and change descriptions, canonical values, reference types and the returned setting."`
 	ListSchemas  Operation[None, ExtensionSchemas]     `call:"GET /organizations/:id/schemas" may:"owner directory-sync:read" doc:"List an organization's extension schemas"`
 	GetSchema    Operation[None, ExtensionSchema]      `call:"GET /organizations/:id/schemas/:urn" may:"owner directory-sync:read" doc:"Get an extension schema"`
-	DeleteSchema Operation[None, None]                 `call:"DELETE /organizations/:id/schemas/:urn" may:"owner directory-sync:write" doc:"Delete an extension schema that nobody holds values of" is:"refuses=409"`
+	DeleteSchema Operation[None, None]                 `call:"DELETE /organizations/:id/schemas/:urn" may:"owner directory-sync:write" doc:"Delete an extension schema that no resource has values for" is:"refuses=409"`
 }
 
 // ExtensionSchema is a schema as defined in RFC 7643 §7, with additional fields that are specific to this API.
 type ExtensionSchema struct {
-	_ struct{} `is:"open" doc:"A schema in the form of RFC 7643 §7, and the resource that it extends. No attribute may be required or unique."`
+	_ struct{} `is:"open" doc:"A schema as defined in RFC 7643 §7, with the resource type that it extends. Attributes cannot be required or unique."`
 
-	Resource    string           `json:"resource" is:"required enum=User|Group" doc:"Whose attributes it adds."`
-	ID          string           `json:"id" is:"required length=255" doc:"The URN, as in the address."`
+	Resource    string           `json:"resource" is:"required enum=User|Group" doc:"The resource type that the schema extends."`
+	ID          string           `json:"id" is:"required length=255" doc:"The URN of the schema. Must match the URN in the request path."`
 	Name        string           `json:"name,omitempty"`
 	Description string           `json:"description,omitempty"`
 	Attributes  []map[string]any `json:"attributes" is:"required items=100"`

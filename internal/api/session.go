@@ -4,31 +4,31 @@ import "time"
 
 // SessionOperations are the operations on sessions and the sign-in log.
 type SessionOperations struct {
-	ListSignIns     Operation[SignInQuery, SignInLog]       `call:"GET /organizations/:id/sign-ins" may:"owner logs:read" doc:"List who signed in and who was refused, newest first" is:"refuses=404" more:"Refusals are written down some seconds later. Kept for a year are 5,000 sign-ins, one more for each person and group, and 5,000 refusals; those about a user go when the user is erased."`
-	SaveSignIns     Operation[SignInQuery, Download]        `call:"GET /organizations/:id/sign-ins.csv" may:"owner logs:read" doc:"Get the log of sign-ins as a file for spreadsheets" is:"media=text/csv"`
-	PreviewSignIn   Operation[SignInTrial, SignInPreview]   `call:"POST /organizations/:id/sign-in-preview" may:"owner logs:read" doc:"Tell whom a change would sign out or lock out" is:"refuses=404|409" more:"Nothing is changed."`
-	ListSessions    Operation[SessionQuery, PersonSessions] `call:"GET /organizations/:id/sessions" may:"owner people:read" doc:"List who is signed in" is:"refuses=404"`
-	EndAllSessions  Operation[None, None]                   `call:"DELETE /organizations/:id/sessions" may:"owner sessions:write" doc:"Sign everybody of the organization out"`
-	EndSession      Operation[None, None]                   `call:"DELETE /organizations/:id/sessions/:session" may:"owner sessions:write" doc:"End a session, on every node at once"`
+	ListSignIns     Operation[SignInQuery, SignInLog]       `call:"GET /organizations/:id/sign-ins" may:"owner logs:read" doc:"List successful and refused sign-ins, newest first" is:"refuses=404" more:"Refusals appear after a few seconds. Entries are kept for one year. The log holds up to 5,000 refusals and 5,000 sign-ins, plus one sign-in for each user and group. Entries about a user are removed when the user is erased."`
+	SaveSignIns     Operation[SignInQuery, Download]        `call:"GET /organizations/:id/sign-ins.csv" may:"owner logs:read" doc:"Download the sign-in log as CSV" is:"media=text/csv"`
+	PreviewSignIn   Operation[SignInTrial, SignInPreview]   `call:"POST /organizations/:id/sign-in-preview" may:"owner logs:read" doc:"Preview which users a change would sign out or lock out" is:"refuses=404|409" more:"This is a dry run and changes nothing."`
+	ListSessions    Operation[SessionQuery, PersonSessions] `call:"GET /organizations/:id/sessions" may:"owner people:read" doc:"List an organization's active sessions" is:"refuses=404"`
+	EndAllSessions  Operation[None, None]                   `call:"DELETE /organizations/:id/sessions" may:"owner sessions:write" doc:"Sign out all users of an organization"`
+	EndSession      Operation[None, None]                   `call:"DELETE /organizations/:id/sessions/:session" may:"owner sessions:write" doc:"End a session immediately on all nodes"`
 	EndUserSessions Operation[None, None]                   `call:"DELETE /organizations/:id/users/:user/sessions" may:"owner sessions:write" doc:"End all sessions of a user"`
 }
 
 // PersonSession is a user's browser session.
 type PersonSession struct {
-	_ struct{} `doc:"Somebody's signed-in browser."`
+	_ struct{} `doc:"A user's browser session."`
 
 	ID         string     `json:"id"`
 	User       string     `json:"user"`
 	UserName   string     `json:"user_name"`
-	Kind       string     `json:"kind" is:"enum=sso|local|break_glass" doc:"Through the identity provider; with a passkey or code of ours; or by a break-glass address."`
-	Connection string     `json:"connection,omitempty" doc:"Of sso: the connection that it came through."`
-	Email      string     `json:"email,omitempty" doc:"Of break_glass: the address."`
-	Methods    []string   `json:"methods" doc:"How the person authenticated (RFC 8176), as far as it is known."`
-	Agent      string     `json:"agent" doc:"The family of the browser."`
-	Address    string     `json:"address" doc:"From where the session was opened."`
+	Kind       string     `json:"kind" is:"enum=sso|local|break_glass" doc:"How the user signed in. sso: through the identity provider. local: with a passkey or code. break_glass: with a break-glass address."`
+	Connection string     `json:"connection,omitempty" doc:"For sso sessions, the connection that the user signed in through."`
+	Email      string     `json:"email,omitempty" doc:"For break_glass sessions, the break-glass address."`
+	Methods    []string   `json:"methods" doc:"The authentication methods that were used (RFC 8176), if known."`
+	Agent      string     `json:"agent" doc:"The browser family."`
+	Address    string     `json:"address" doc:"The IP address from which the session was created."`
 	Created    time.Time  `json:"created_at"`
-	Seen       *time.Time `json:"last_seen_at" none:"never" doc:"Up to some minutes behind; null: not since it was opened."`
-	Expires    time.Time  `json:"expires_at" doc:"When it ends, if it is not used before."`
+	Seen       *time.Time `json:"last_seen_at" none:"never" doc:"When the session was last used. Can lag by a few minutes. Null if the session has not been used since it was created."`
+	Expires    time.Time  `json:"expires_at" doc:"When the session expires unless it is used again."`
 }
 
 // PersonSessions is a page of sessions.
@@ -39,6 +39,6 @@ type PersonSessions struct {
 
 // SessionQuery selects a page of an organization's sessions.
 type SessionQuery struct {
-	User string `json:"user" is:"text=word" doc:"Only the sessions of this user, by id."`
+	User string `json:"user" is:"text=word" doc:"Only return sessions of the user with this ID."`
 	Paging
 }

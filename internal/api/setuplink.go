@@ -5,10 +5,10 @@ import "time"
 // NewSetupLink is a request to create a setup link, with which an administrator who has no account can connect the
 // organization's identity provider.
 type NewSetupLink struct {
-	Steps     []string   `json:"steps" is:"required items=3 enum=sign-in|domains|directory-sync" flag:"step" usage:"what to set up: sign-in, domains or directory-sync" doc:"What whoever has the link may set up."`
-	Name      string     `json:"name" is:"length=200 text=name" flag:"name" usage:"whom it is for" doc:"Whom it is for, for lists."`
-	ReturnURL string     `json:"return_url" is:"length=2048 text=uri" flag:"return-url" usage:"https address where it leads in the end, such as your own settings page" doc:"Where it leads in the end, such as your own settings page: an https address."`
-	Expires   *time.Time `json:"expires_at" flag:"expires-in" usage:"life of the link, such as 7d (14d when not given)" doc:"When the link ends; 14 days from now when not given."`
+	Steps     []string   `json:"steps" is:"required items=3 enum=sign-in|domains|directory-sync" flag:"step" usage:"step that the link allows: sign-in, domains or directory-sync" doc:"The setup steps that the link allows."`
+	Name      string     `json:"name" is:"length=200 text=name" flag:"name" usage:"name of the link's recipient" doc:"The name of the link's recipient, shown in lists."`
+	ReturnURL string     `json:"return_url" is:"length=2048 text=uri" flag:"return-url" usage:"https URL to return to after the setup, such as your own settings page" doc:"An https URL to return to after the setup, such as your own settings page."`
+	Expires   *time.Time `json:"expires_at" flag:"expires-in" usage:"lifetime of the link, such as 7d (default 14d)" doc:"When the link expires. Defaults to 14 days from now."`
 }
 
 // SetupLink describes a setup link, without its secret URL.
@@ -17,18 +17,18 @@ type SetupLink struct {
 	Name      string     `json:"name" is:"length=200" label:"for"`
 	Steps     []string   `json:"steps"`
 	ReturnURL string     `json:"return_url,omitempty" label:"returns to"`
-	Maker     string     `json:"created_by" label:"made by" doc:"Who made it, as the audit log calls them."`
-	MakerLeft bool       `json:"creator_left" label:"maker has left" doc:"Whoever made it is not there any more, or is no owner."`
+	Maker     string     `json:"created_by" label:"made by" doc:"Who created the link, in the same format as in the audit log."`
+	MakerLeft bool       `json:"creator_left" label:"maker has left" doc:"Whether the link's creator no longer exists or is no longer an owner."`
 	Created   time.Time  `json:"created_at"`
 	Expires   time.Time  `json:"expires_at"`
-	Opened    *time.Time `json:"opened_at" none:"not yet" doc:"When it was opened first; null: not yet."`
-	LastUsed  *time.Time `json:"last_used_at" none:"never" doc:"Up to a minute late; null: never."`
+	Opened    *time.Time `json:"opened_at" none:"not yet" doc:"When the link was first opened. Null if it has not been opened yet."`
+	LastUsed  *time.Time `json:"last_used_at" none:"never" doc:"When the link was last used. Can lag by up to a minute. Null if the link has never been used."`
 }
 
 // CreatedSetupLink is a new setup link with its URL. No other response includes the URL.
 type CreatedSetupLink struct {
 	SetupLink
-	URL Secret `json:"url" doc:"The link. It is shown here and never again."`
+	URL Secret `json:"url" doc:"The URL of the setup link. It is returned only once."`
 }
 
 // SetupLinks is a list of setup links.

@@ -7,46 +7,46 @@ import (
 
 // SyncLogOperations are the operations on the sync log, and dry runs of SCIM requests.
 type SyncLogOperations struct {
-	ListSyncLog   Operation[SyncQuery, SyncLog]       `call:"GET /organizations/:id/sync-log" may:"owner logs:read" doc:"List what an organization's IdP did, newest first" more:"Every write and every failure of 30 days; successful reads are not listed. Of changes there is room for 10,000, and one more for each person and group; of failures for 5,000, of what changed nothing for 2,000. Where more came, the oldest of the day with the most go first."`
-	SaveSyncLog   Operation[SyncQuery, Download]      `call:"GET /organizations/:id/sync-log.csv" may:"owner logs:read" doc:"Get the sync log as a file for spreadsheets" is:"media=text/csv"`
-	GetSyncRow    Operation[None, SyncRow]            `call:"GET /organizations/:id/sync-log/:row" may:"owner logs:read" doc:"Get one row of the sync log, with its document"`
-	ReplaySyncRow Operation[None, ScimRehearsal]      `call:"POST /organizations/:id/sync-log/:row/replay" may:"owner logs:read" doc:"Tell what a request of the sync log would do now" more:"Refused (400) for rows that are of no request, or whose text is gone."`
-	DryRunScim    Operation[ScimTrial, ScimRehearsal] `call:"POST /organizations/:id/scim/dry-run" may:"owner directory-sync:read" doc:"Tell what a SCIM request would do now" is:"large" more:"Nothing is written. What would be refused is an answer too: status and body are those that the IdP would get."`
+	ListSyncLog   Operation[SyncQuery, SyncLog]       `call:"GET /organizations/:id/sync-log" may:"owner logs:read" doc:"List the SCIM activity of an organization's identity provider, newest first" more:"Lists every write and every failure of the last 30 days. Successful reads are not logged. The log holds up to 10,000 changes plus one for each user and group, 5,000 failures, and 2,000 requests that changed nothing. When a limit is reached, the oldest entries of the busiest day are dropped first."`
+	SaveSyncLog   Operation[SyncQuery, Download]      `call:"GET /organizations/:id/sync-log.csv" may:"owner logs:read" doc:"Download the sync log as CSV" is:"media=text/csv"`
+	GetSyncRow    Operation[None, SyncRow]            `call:"GET /organizations/:id/sync-log/:row" may:"owner logs:read" doc:"Get a sync log entry, including its document"`
+	ReplaySyncRow Operation[None, ScimRehearsal]      `call:"POST /organizations/:id/sync-log/:row/replay" may:"owner logs:read" doc:"Replay a request from the sync log as a dry run" more:"Fails with 400 if the entry is not a request, or if the request body is no longer stored."`
+	DryRunScim    Operation[ScimTrial, ScimRehearsal] `call:"POST /organizations/:id/scim/dry-run" may:"owner directory-sync:read" doc:"Run a SCIM request as a dry run" is:"large" more:"Nothing is written. The dry run succeeds even if the SCIM request would fail; status and body contain the response that the identity provider would receive."`
 }
 
 // SyncRow is an entry in the sync log. It records a write or failed request by the identity provider, or an
 // administrative action such as converting users.
 type SyncRow struct {
-	_ struct{} `doc:"A write or a failure of the IdP's connection, or a use of an owner's tool."`
+	_ struct{} `doc:"A sync log entry. It records a write or failed request by the identity provider, or an administrative action such as converting users."`
 
 	ID         string          `json:"id"`
 	At         time.Time       `json:"at"`
-	Actor      string          `json:"actor" doc:"token: or client: and its id, or operator."`
-	Principal  string          `json:"principal" doc:"The actor for people: the organization's scim_principal where its IdP acted."`
-	Method     string          `json:"method" doc:"An HTTP method, or convert, rename, restore, erase."`
-	Resource   string          `json:"resource,omitempty" doc:"User or Group."`
+	Actor      string          `json:"actor" doc:"Who made the request: token:… or client:… with the ID, or operator."`
+	Principal  string          `json:"principal" doc:"A human-readable name for the actor. For the identity provider, this is the organization's scim_principal."`
+	Method     string          `json:"method" doc:"The HTTP method, or one of convert, rename, restore and erase."`
+	Resource   string          `json:"resource,omitempty" doc:"The resource type: User or Group."`
 	ResourceID string          `json:"resource_id,omitempty"`
-	Name       string          `json:"name,omitempty" doc:"userName or displayName."`
-	Outcome    string          `json:"outcome" is:"enum=ok|failed|noop" doc:"Whether it changed something, failed, or found everything so already."`
-	Status     int             `json:"status,omitempty" doc:"Of a failure."`
+	Name       string          `json:"name,omitempty" doc:"The userName or displayName of the resource."`
+	Outcome    string          `json:"outcome" is:"enum=ok|failed|noop" doc:"Whether the request made a change (ok), failed (failed), or had nothing to change (noop)."`
+	Status     int             `json:"status,omitempty" doc:"The HTTP status of a failed request."`
 	ScimType   string          `json:"scim_type,omitempty"`
 	Detail     string          `json:"detail,omitempty"`
-	RequestID  string          `json:"request_id,omitempty" label:"request" doc:"The X-Request-Id of the answer."`
-	Client     string          `json:"client,omitempty" doc:"What the caller said it is."`
-	Operations string          `json:"operations,omitempty" doc:"A PATCH as it was understood."`
+	RequestID  string          `json:"request_id,omitempty" label:"request" doc:"The X-Request-Id header of the response."`
+	Client     string          `json:"client,omitempty" doc:"The product name from the caller's User-Agent header."`
+	Operations string          `json:"operations,omitempty" doc:"The operations of a PATCH request, as the server interpreted them."`
 	Changes    []string        `json:"changes"`
 	Quirks     []string        `json:"courtesies"`
-	LeftOut    []string        `json:"left_out,omitempty" doc:"Names and members that the request named, that do not exist, and that were passed over."`
-	Document   json.RawMessage `json:"document,omitempty" sheet:"-" doc:"The resource as it was stored, or the redacted body of what failed; only where one row is asked for."`
+	LeftOut    []string        `json:"left_out,omitempty" doc:"The attributes and members in the request that were ignored because they do not exist."`
+	Document   json.RawMessage `json:"document,omitempty" sheet:"-" doc:"The resource as it was stored, or the redacted body of a failed request. Returned only when you get a single entry."`
 }
 
 // SyncCounts holds summary statistics for the sync log.
 type SyncCounts struct {
 	Rows        int        `json:"rows"`
-	Failures    uint64     `json:"failures" doc:"Since the beginning."`
+	Failures    uint64     `json:"failures" doc:"The total number of failures, including those that are no longer in the log."`
 	LastFailure *time.Time `json:"last_failure_at"`
-	NotifiedAt  *time.Time `json:"notified_at" doc:"When the owners were told last."`
-	Missing     *time.Time `json:"missing_until" doc:"Up to then more came than there is room for, and some rows are missing; null: none is."`
+	NotifiedAt  *time.Time `json:"notified_at" doc:"When the owners were last notified."`
+	Missing     *time.Time `json:"missing_until" doc:"The time up to which some entries are missing because the log was full. Null if no entries are missing."`
 }
 
 // SyncLog is a page of the sync log, newest first.
@@ -59,17 +59,17 @@ type SyncLog struct {
 // ScimTrial is a SCIM request to execute as a dry run.
 type ScimTrial struct {
 	Method  string          `json:"method" is:"required enum=GET|POST|PUT|PATCH|DELETE"`
-	Path    string          `json:"path" is:"required length=16384 text=exact" doc:"Below the base URL, with a query where there is one: /Users?filter=…, /Groups/{id}, /Bulk."`
+	Path    string          `json:"path" is:"required length=16384 text=exact" doc:"The path relative to the SCIM base URL, including any query string, such as /Users?filter=…, /Groups/{id} or /Bulk."`
 	IfMatch string          `json:"if_match,omitempty" is:"text=exact"`
 	Body    json.RawMessage `json:"body,omitempty" doc:"The body of the request, as JSON."`
 }
 
 // ScimRehearsal is the result of a SCIM dry run.
 type ScimRehearsal struct {
-	_ struct{} `doc:"What a request would do now. Ids and versions of what it would make are examples."`
+	_ struct{} `doc:"The result of a SCIM dry run. The IDs and versions of resources that would be created are only examples."`
 
 	Status  int             `json:"status"`
-	Body    json.RawMessage `json:"body,omitempty" label:"-" doc:"The answer that the IdP would get."`
+	Body    json.RawMessage `json:"body,omitempty" label:"-" doc:"The response body that the identity provider would receive."`
 	Quirks  []string        `json:"courtesies"`
 	Effects []ScimEffect    `json:"effects" label:"-"`
 }
@@ -80,7 +80,7 @@ type ScimEffect struct {
 	Resource   string   `json:"resource"`
 	ID         string   `json:"id"`
 	Name       string   `json:"name"`
-	Changed    bool     `json:"changed" doc:"False: everything is so already."`
+	Changed    bool     `json:"changed" doc:"Whether the request would change the resource."`
 	Attributes []string `json:"attributes"`
 	Added      []string `json:"members_added"`
 	Removed    []string `json:"members_removed"`
@@ -89,9 +89,9 @@ type ScimEffect struct {
 
 // SyncQuery selects a page of the sync log.
 type SyncQuery struct {
-	User    string `json:"user" is:"text=name" flag:"user" usage:"only about this user: id, or part of a name or address" doc:"Only rows about this user: an id or a user name; where none is the same, part of a name or address."`
-	Group   string `json:"group" is:"text=name" flag:"group" usage:"only about this group: id, or part of its name" doc:"Only rows about this group: an id or a display name; where none is the same, part of it."`
-	Outcome string `json:"outcome" is:"enum=ok|failed|noop" flag:"outcome" usage:"ok, failed or noop" doc:"Only rows with this outcome."`
+	User    string `json:"user" is:"text=name" flag:"user" usage:"only entries about this user (ID, or part of a name or email address)" doc:"Only return entries about this user. Accepts an ID or a user name. Partial matches on names and email addresses are used if there is no exact match."`
+	Group   string `json:"group" is:"text=name" flag:"group" usage:"only entries about this group (ID, or part of its name)" doc:"Only return entries about this group. Accepts an ID or a display name. Partial matches are used if there is no exact match."`
+	Outcome string `json:"outcome" is:"enum=ok|failed|noop" flag:"outcome" usage:"only entries with this outcome: ok, failed or noop" doc:"Only return entries with this outcome."`
 	Period
 	Paging
 }

@@ -4,54 +4,54 @@ import "time"
 
 // WebhookOperations are the operations on webhooks.
 type WebhookOperations struct {
-	CreateWebhook         Operation[WebhookFields, CreatedWebhook] `call:"POST /webhooks" may:"owner events:write" doc:"Have the events of * sent to an address" is:"made" more:"Each event is sent at least once, in its order, signed as Standard Webhooks has it. It begins with what happens next."`
+	CreateWebhook         Operation[WebhookFields, CreatedWebhook] `call:"POST /webhooks" may:"owner events:write" doc:"Create a webhook for the events of *" is:"made" more:"Events are delivered in order and at least once, and are signed according to the Standard Webhooks specification. Delivery starts with the next event."`
 	ListWebhooks          Operation[None, Webhooks]                `call:"GET /webhooks" may:"owner events:read" doc:"List the webhooks of *"`
-	GetWebhook            Operation[None, Webhook]                 `call:"GET /webhooks/:webhook" may:"owner events:read" doc:"Get a webhook of * and its last deliveries"`
-	UpdateWebhook         Operation[Patch[WebhookFields], Webhook] `call:"PATCH /webhooks/:webhook" may:"owner events:write" doc:"Change a webhook of *"`
+	GetWebhook            Operation[None, Webhook]                 `call:"GET /webhooks/:webhook" may:"owner events:read" doc:"Get a webhook of * with its recent deliveries"`
+	UpdateWebhook         Operation[Patch[WebhookFields], Webhook] `call:"PATCH /webhooks/:webhook" may:"owner events:write" doc:"Update a webhook of *"`
 	DeleteWebhook         Operation[None, None]                    `call:"DELETE /webhooks/:webhook" may:"owner events:write" doc:"Delete a webhook of *"`
-	RotateWebhookSecret   Operation[None, CreatedWebhook]          `call:"POST /webhooks/:webhook/rotate-secret" may:"owner events:write" doc:"Give a webhook of * a new secret" is:"refuses=409" more:"Events are signed with the secret before too, until the rotation is finished."`
-	FinishWebhookRotation Operation[None, Webhook]                 `call:"POST /webhooks/:webhook/finish-rotation" may:"owner events:write" doc:"Sign the events of a webhook of * with its newest secret only"`
-	ReplayWebhook         Operation[WebhookReplay, Webhook]        `call:"POST /webhooks/:webhook/replay" may:"owner events:write" doc:"Let a webhook of * go on after another event" is:"query refuses=409|410" more:"Sends events again, with the ids that they had, or passes over the one that is refused."`
-	TestWebhook           Operation[None, Delivery]                `call:"POST /webhooks/:webhook/test" may:"owner events:write" doc:"Send a webhook of * a test event" is:"asks-others"`
+	RotateWebhookSecret   Operation[None, CreatedWebhook]          `call:"POST /webhooks/:webhook/rotate-secret" may:"owner events:write" doc:"Rotate the signing secret of a webhook of *" is:"refuses=409" more:"Until you finish the rotation, events are signed with both the new and the previous secret."`
+	FinishWebhookRotation Operation[None, Webhook]                 `call:"POST /webhooks/:webhook/finish-rotation" may:"owner events:write" doc:"Finish the secret rotation for a webhook of *"`
+	ReplayWebhook         Operation[WebhookReplay, Webhook]        `call:"POST /webhooks/:webhook/replay" may:"owner events:write" doc:"Replay or skip events for a webhook of *" is:"query refuses=409|410" more:"Resends events with their original IDs, or skips the event that is failing."`
+	TestWebhook           Operation[None, Delivery]                `call:"POST /webhooks/:webhook/test" may:"owner events:write" doc:"Send a test event to a webhook of *" is:"asks-others"`
 }
 
 // WebhookFields holds the editable fields of a webhook.
 type WebhookFields struct {
-	Name       string   `json:"name" is:"required length=200 text=name" flag:"name" usage:"what to call it"`
-	URL        string   `json:"url" is:"required length=2000 text=url" flag:"to" usage:"where events are sent, by POST"`
-	Types      []string `json:"types" is:"items=30 text=word" none:"all" flag:"type" usage:"which events: a type, or how types begin, such as user." doc:"Which events: a type, or how types begin, such as user. with its dot. None: all."`
-	Paused     bool     `json:"paused" flag:"paused" usage:"send nothing for now; --paused=false goes on where it was"`
-	Attributes []string `json:"attributes" is:"items=100 length=400 text=word" none:"none" flag:"attribute" usage:"attribute of people that it gets, such as department" doc:"Attributes of people that it gets, unless an organization withholds them."`
+	Name       string   `json:"name" is:"required length=200 text=name" flag:"name" usage:"name of the webhook"`
+	URL        string   `json:"url" is:"required length=2000 text=url" flag:"to" usage:"URL to which events are sent with POST"`
+	Types      []string `json:"types" is:"items=30 text=word" none:"all" flag:"type" usage:"event type to send, or a type prefix such as user." doc:"The events to send. Each entry is an event type, or a prefix such as user. (including the dot). If empty, all events are sent."`
+	Paused     bool     `json:"paused" flag:"paused" usage:"pause delivery; --paused=false to resume where it stopped"`
+	Attributes []string `json:"attributes" is:"items=100 length=400 text=word" none:"none" flag:"attribute" usage:"user attribute that the webhook receives, such as department" doc:"The user attributes that the webhook receives, unless an organization withholds them."`
 }
 
 // Webhook is a webhook and its delivery status, without its signing secret.
 type Webhook struct {
 	ID string `json:"id"`
 	WebhookFields
-	Rotating bool       `json:"rotating" doc:"Events are signed with the secret before, too."`
-	Cursor   string     `json:"cursor" doc:"The last event that it took, or that was given up."`
-	Failing  *time.Time `json:"failing_since" label:"failing since" none:"no" doc:"Since when the next event is refused; null: it is not."`
-	Gone     *time.Time `json:"gone_since" label:"gone since" none:"no" doc:"Since when it is paused because its receiver answered 410; null: it did not. Change paused to false to go on where it was."`
-	Resume   *time.Time `json:"waits_until" label:"waits until" none:"no" doc:"Nothing is sent before, because the receiver asked for that with Retry-After; null: it did not."`
+	Rotating bool       `json:"rotating" doc:"Whether events are also signed with the previous secret."`
+	Cursor   string     `json:"cursor" doc:"The ID of the last event that was delivered or abandoned."`
+	Failing  *time.Time `json:"failing_since" label:"failing since" none:"no" doc:"When delivery of the next event started to fail. Null if delivery is not failing."`
+	Gone     *time.Time `json:"gone_since" label:"gone since" none:"no" doc:"When the webhook was paused because the receiver responded with 410, or null if it was not. Set paused to false to resume where delivery stopped."`
+	Resume   *time.Time `json:"waits_until" label:"waits until" none:"no" doc:"The time until which delivery is delayed because the receiver sent a Retry-After header. Null if there is no such delay."`
 	Created  time.Time  `json:"created_at"`
 	Modified time.Time  `json:"updated_at"`
-	Tries    []Delivery `json:"deliveries" label:"-" doc:"The last tries, the newest first."`
+	Tries    []Delivery `json:"deliveries" label:"-" doc:"The most recent delivery attempts, newest first."`
 }
 
 // Delivery is one attempt to deliver an event.
 type Delivery struct {
-	Event   string    `json:"event" doc:"Its id; empty for a test."`
+	Event   string    `json:"event" doc:"The ID of the event. Empty for a test event."`
 	Type    string    `json:"type"`
 	Time    time.Time `json:"time"`
-	Status  int       `json:"status" doc:"Of the answer; 0: there was none."`
+	Status  int       `json:"status" doc:"The HTTP status of the response, or 0 if there was no response."`
 	Took    int       `json:"duration_ms"`
-	Problem string    `json:"problem,omitempty" doc:"Why there was no answer, or where a redirect leads."`
+	Problem string    `json:"problem,omitempty" doc:"Why there was no response, or the target of a redirect."`
 }
 
 // CreatedWebhook is a webhook with its new signing secret. No other response includes the secret.
 type CreatedWebhook struct {
 	Webhook
-	Secret Secret `json:"secret" doc:"For checking signatures, as libraries for Standard Webhooks want it. It is shown here and never again."`
+	Secret Secret `json:"secret" doc:"The secret for verifying signatures, in the format that Standard Webhooks libraries expect. It is returned only once."`
 }
 
 // Webhooks is a list of webhooks.
@@ -61,6 +61,6 @@ type Webhooks struct {
 
 // WebhookReplay is a request to move a webhook to another position in the event feed.
 type WebhookReplay struct {
-	After string `json:"after" is:"length=60 text=word" flag:"after" usage:"the event after which it goes on; oldest: all that are kept" doc:"The event after which it goes on, earlier or later than where it is; oldest: all that are kept are sent again."`
-	Skip  bool   `json:"skip" flag:"skip" usage:"pass over the event that is refused" doc:"In place of after: pass over the event that is refused now."`
+	After string `json:"after" is:"length=60 text=word" flag:"after" usage:"resume delivery after this event, or use oldest to resend all retained events" doc:"The ID of the event after which delivery resumes. It can be before or after the current position. Use oldest to resend all retained events."`
+	Skip  bool   `json:"skip" flag:"skip" usage:"skip the event that is failing" doc:"Whether to skip the event that is currently failing. Use instead of after."`
 }

@@ -114,11 +114,11 @@ func TestAttack38_rejectsUnsafeURLsAndResponses(t *testing.T) {
 			}
 			refused := tt.want == ErrRefusedURL || tt.want == ErrRefusedAddress
 			if validateErr := c.ValidateURL(t.Context(), tt.url); tt.want != nil && (refused && !errors.Is(validateErr, tt.want) || !refused && validateErr != nil) {
-				t.Errorf("permits: %v, want %v", validateErr, tt.want)
+				t.Errorf("ValidateURL = %v, want %v", validateErr, tt.want)
 			}
 			for _, leak := range []string{"127.0.0", "169.254", "10.0.0.1", "secret", "dial", "lookup"} {
 				if strings.Contains(err.Error(), leak) {
-					t.Errorf("error text %q tells %q", err, leak)
+					t.Errorf("error message %q leaks %q", err, leak)
 				}
 			}
 		})

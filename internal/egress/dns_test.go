@@ -52,7 +52,7 @@ func TestResolver_returnsTXTRecords(t *testing.T) {
 				t.Fatalf("answers %+v", answers)
 			}
 			if server.QueryCount("udp") == 0 || server.QueryCount("tcp") > 0 != test.tcp {
-				t.Fatalf("asked %d times over UDP, %d over TCP", server.QueryCount("udp"), server.QueryCount("tcp"))
+				t.Fatalf("got %d queries over UDP and %d over TCP", server.QueryCount("udp"), server.QueryCount("tcp"))
 			}
 		})
 	}
@@ -95,7 +95,7 @@ func TestResolver_reportsServerFailures(t *testing.T) {
 				t.Fatalf("answers %+v", answers)
 			}
 			if strings.Contains(answers[0].Err.Error(), "127.0.0.1") {
-				t.Fatalf("a tenant reads %q", answers[0].Err)
+				t.Fatalf("error %q leaks the server address", answers[0].Err)
 			}
 		})
 	}

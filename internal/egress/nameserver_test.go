@@ -57,7 +57,7 @@ func TestNameservers_failOverToNextServer(t *testing.T) {
 				t.Errorf("%v, %v", records, err)
 			}
 			if extra := first.QueryCount("udp") - queriesBefore; extra != 0 && mode == dnstest.Silent {
-				t.Errorf("the silent one was asked %d times again before the other", extra)
+				t.Errorf("the silent server got %d more queries, want 0", extra)
 			}
 		})
 	}
@@ -75,7 +75,7 @@ func TestNameservers_retryAfterLostPacket(t *testing.T) {
 	}()
 	for deadline := time.Now().Add(10 * time.Second); server.QueryCount("udp") == 0; time.Sleep(time.Millisecond) {
 		if time.Now().After(deadline) {
-			t.Fatal("nobody asks")
+			t.Fatal("the server received no query")
 		}
 	}
 	server.SetMode(dnstest.Normal)

@@ -17,14 +17,14 @@ func TestNumber_matchesChangelog(t *testing.T) {
 	}
 	headings := regexp.MustCompile(`(?m)^## (Next|v\d+\.\d+(?:\.\d+)?)\b`).FindAllStringSubmatch(string(text), 2)
 	if len(headings) != 2 {
-		t.Fatalf("CHANGELOG.md has the releases %v", headings)
+		t.Fatalf("CHANGELOG.md has the release headings %v, want at least two", headings)
 	}
 	newest, previous := headings[0][1], headings[1][1]
 	if newest != "Next" && number != newest {
-		t.Errorf("CHANGELOG.md begins with %s: release.go must say so, too, not %s", newest, number)
+		t.Errorf("CHANGELOG.md starts with %s, but release.go has %s", newest, number)
 	}
 	if newest == "Next" && (!strings.HasSuffix(number, "-dev") || strings.HasPrefix(number, previous)) {
-		t.Errorf("CHANGELOG.md begins with what follows %s: release.go must name the next release, with -dev, not %s", previous, number)
+		t.Errorf("CHANGELOG.md has unreleased changes after %s, so release.go must have the next version with -dev, not %s", previous, number)
 	}
 }
 
@@ -48,7 +48,7 @@ func TestResolveCommit(t *testing.T) {
 	}
 	for _, tc := range [][3]string{{"v0.3", hash, "v0.3"}, {"v0.3-dev", hash, "v0.3-dev+0123456789ab"}, {"v0.3-dev", "", "v0.3-dev"}} {
 		if got := formatVersion(tc[0], tc[1]); got != tc[2] {
-			t.Errorf("%s of %s is %s, want %s", tc[0], tc[1], got, tc[2])
+			t.Errorf("formatVersion(%s, %s) = %s, want %s", tc[0], tc[1], got, tc[2])
 		}
 	}
 }

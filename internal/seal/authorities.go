@@ -55,7 +55,7 @@ func ParseAuthorities(raw []byte) (*Authorities, error) {
 		}
 	}
 	if len(a.certificates) == 0 {
-		return nil, errors.New("authorities: found no certificate in PEM")
+		return nil, errors.New("authorities: no PEM certificate found")
 	}
 	return a, nil
 }
@@ -67,7 +67,7 @@ func (a *Authorities) add(block *pem.Block) error {
 		return err
 	}
 	if block.Type != blockCertificate {
-		return fmt.Errorf("found a PEM block %q among the certificates", block.Type)
+		return fmt.Errorf("unexpected PEM block %q among the certificates", block.Type)
 	}
 	certificate, err := x509.ParseCertificate(block.Bytes)
 	if err != nil {
@@ -131,7 +131,7 @@ func (a *Authorities) Revoke(key Secret, certPEM []byte, now time.Time) (Identit
 	}
 	block, _ := pem.Decode(certPEM)
 	if block == nil || block.Type != blockCertificate {
-		return Identity{}, errors.New("found no certificate in PEM")
+		return Identity{}, errors.New("no PEM certificate found")
 	}
 	leaf, err := x509.ParseCertificate(block.Bytes)
 	if err != nil {

@@ -48,7 +48,7 @@ func FuzzAuthorities(f *testing.F) {
 			return
 		}
 		if reparsed, err := ParseAuthorities(a.Encode()); err != nil || !bytes.Equal(reparsed.Encode(), a.Encode()) {
-			t.Errorf("it is not written as it was read: %v", err)
+			t.Errorf("the CA file changed in a round trip: %v", err)
 		}
 	})
 }

@@ -57,11 +57,11 @@ func TestBox_detectsEveryModifiedByte(t *testing.T) {
 		altered := bytes.Clone(sealed)
 		altered[i]++
 		if _, err := box.Open(nil, altered, nil); err == nil {
-			t.Errorf("byte %d altered: opened", i)
+			t.Errorf("Open succeeded after byte %d was modified", i)
 		}
 	}
 	if len(box.currentKeys().openers) != 0 {
-		t.Errorf("remembers %d keys of messages that were not authentic", len(box.currentKeys().openers))
+		t.Errorf("cached %d keys for messages that failed authentication", len(box.currentKeys().openers))
 	}
 }
 
@@ -106,7 +106,7 @@ func TestBox_limitsKeyCache(t *testing.T) {
 		}
 	}
 	if len(box.currentKeys().openers) != maxOpeners {
-		t.Errorf("remembers %d keys, want %d", len(box.currentKeys().openers), maxOpeners)
+		t.Errorf("cached %d keys, want %d", len(box.currentKeys().openers), maxOpeners)
 	}
 }
 
@@ -195,7 +195,7 @@ func TestBox_SealSame(t *testing.T) {
 		t.Errorf("opened %q, %v", plain, err)
 	}
 	if !bytes.Equal(sealed, other.SealDeterministic(nil, []byte("ab"), []byte("c"))) {
-		t.Error("two nodes seal it differently")
+		t.Error("two boxes sealed the same input differently")
 	}
 	const headerLen = 1 + 4 + 32 // the header determines the key, and the nonce is constant
 	for name, variant := range map[string][]byte{
@@ -203,7 +203,7 @@ func TestBox_SealSame(t *testing.T) {
 		"border": one.SealDeterministic(nil, []byte("b"), []byte("ca")), "purpose": ring.Box("other").SealDeterministic(nil, []byte("ab"), []byte("c")),
 	} {
 		if bytes.Equal(variant[:headerLen], sealed[:headerLen]) {
-			t.Errorf("another %s has the same salt", name)
+			t.Errorf("a different %s produced the same salt", name)
 		}
 	}
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // ErrPublicKey is returned if a string is not a valid public key of a cluster.
-var ErrPublicKey = errors.New("not the public key of a cluster")
+var ErrPublicKey = errors.New("invalid cluster public key")
 
 // PublicKey returns the X25519 public key that other clusters use to encrypt data for this cluster. It is derived from
 // the active root key.

@@ -106,7 +106,7 @@ func (k *Keyring) Activate(id string) (*Keyring, error) {
 			return newKeyring(known, keys), nil
 		}
 	}
-	return nil, fmt.Errorf("activate key %q: not in the ring", id)
+	return nil, fmt.Errorf("activate key %q: not found in the key ring", id)
 }
 
 // WithoutKey returns a copy of the key ring without the key with the given ID, which must not be the active key.
@@ -115,7 +115,7 @@ func (k *Keyring) WithoutKey(id string) (*Keyring, error) {
 	keys := maps.Clone(roots.keys)
 	maps.DeleteFunc(keys, func(known keyID, _ [keySize]byte) bool { return known.String() == id && known != roots.active })
 	if len(keys) == len(roots.keys) {
-		return nil, fmt.Errorf("remove key %q: it is active, or not in the ring", id)
+		return nil, fmt.Errorf("remove key %q: the key is active or is not in the key ring", id)
 	}
 	return newKeyring(roots.active, keys), nil
 }
@@ -143,7 +143,7 @@ func ParseKeyring(raw []byte) (*Keyring, error) {
 	var file keyringFile
 	if err := decoder.Decode(&file); err != nil {
 		// The decoder's error is not wrapped, because it may quote the file.
-		return nil, errors.New("parse key ring: not the JSON object {\"active\":…,\"keys\":{…}}")
+		return nil, errors.New("parse key ring: expected a JSON object of the form {\"active\":…,\"keys\":{…}}")
 	}
 	if len(file.Keys) > maxKeys {
 		return nil, fmt.Errorf("parse key ring: more than %d keys", maxKeys)
@@ -156,7 +156,7 @@ func ParseKeyring(raw []byte) (*Keyring, error) {
 		}
 		id := deriveKeyID([keySize]byte(key))
 		if id.String() != name {
-			return nil, fmt.Errorf("parse key ring: the key under id %q belongs to id %q", name, id)
+			return nil, fmt.Errorf("parse key ring: the key listed under ID %q has the ID %q", name, id)
 		}
 		keys[id] = [keySize]byte(key)
 	}

@@ -37,7 +37,7 @@ func TestKeyring_rotation(t *testing.T) {
 		t.Errorf("the staged ring does not open with the new key: %v", err)
 	}
 	if _, err := second.Activate("00000000"); err == nil {
-		t.Error("activated a key that is not there")
+		t.Error("activated a key that does not exist")
 	}
 }
 
@@ -50,14 +50,14 @@ func TestKeyring_roundTrip(t *testing.T) {
 		t.Fatal(err)
 	}
 	if string(loaded.Encode()) != string(ring.Encode()) {
-		t.Error("the ring changed on its way through the file")
+		t.Error("the key ring changed after it was saved and loaded")
 	}
 	if _, err := loaded.Open(testScope, mustSeal(t, ring, "x")); err != nil {
 		t.Error(err)
 	}
 	writeFile(t, path, string(ring.Encode()), 0o644)
 	if _, err := LoadKeyring(path); err == nil || !strings.Contains(err.Error(), path) {
-		t.Errorf("loaded a key ring that everyone can read: %v", err)
+		t.Errorf("loaded a world-readable key ring: %v", err)
 	}
 }
 
@@ -92,7 +92,7 @@ func TestParseKeyring_rejectsInvalidInput(t *testing.T) {
 			continue
 		}
 		if strings.Contains(err.Error(), text[:20]) {
-			t.Errorf("%s: the error shows the key", name)
+			t.Errorf("%s: the error contains the key", name)
 		}
 	}
 	if _, err := ParseKeyring([]byte(good)); err != nil {
@@ -111,7 +111,7 @@ func FuzzParseKeyring(f *testing.F) {
 		}
 		reparsed, err := ParseKeyring(ring.Encode())
 		if err != nil || string(reparsed.Encode()) != string(ring.Encode()) {
-			t.Fatalf("an accepted ring does not survive its own encoding: %v", err)
+			t.Fatalf("the key ring changed in a round trip: %v", err)
 		}
 		if _, err := reparsed.Open(testScope, mustSeal(t, ring, "x")); err != nil {
 			t.Fatal(err)

@@ -115,7 +115,7 @@ func (p *PeerCredentials) ClientConfig(node string) *tls.Config {
 				return err
 			}
 			if node != "" && peer.Node != node {
-				return fmt.Errorf("called node %q, but node %q answered", node, peer.Node)
+				return fmt.Errorf("expected node %q, but the peer is node %q", node, peer.Node)
 			}
 			return nil
 		},
@@ -228,6 +228,6 @@ func (f *peerFiles) verify(cs tls.ConnectionState, usage x509.ExtKeyUsage) (Iden
 }
 
 func newWrongClusterError(presented, own Identity) error {
-	return fmt.Errorf("the certificate presented is of region %q, cluster %q; this node belongs to region %q, cluster %q",
+	return fmt.Errorf("the certificate belongs to region %q, cluster %q; this node belongs to region %q, cluster %q",
 		presented.Region, presented.Cluster, own.Region, own.Cluster)
 }

@@ -130,7 +130,7 @@ func TestPeerTLS_rejectsOtherClusters(t *testing.T) {
 			_, _, serverErr, clientErr := handshake(t, server.ServerConfig(), insecureClient)
 			assertErrorContains(t, serverErr, tt.want, own)
 			if clientErr == nil {
-				t.Error("the outsider was let in")
+				t.Error("the foreign node's connection was accepted")
 			}
 
 			// Our node connects to the foreign node, which again skips verification.
@@ -139,7 +139,7 @@ func TestPeerTLS_rejectsOtherClusters(t *testing.T) {
 			_, _, serverErr, clientErr = handshake(t, insecureServer, server.ClientConfig(""))
 			assertErrorContains(t, clientErr, tt.want, own)
 			if serverErr == nil {
-				t.Error("the outsider was called")
+				t.Error("the connection to the foreign node succeeded")
 			}
 		})
 	}
@@ -177,7 +177,7 @@ func TestPeerTLS_requiresClientCertificate(t *testing.T) {
 	anonymous := &tls.Config{InsecureSkipVerify: true} // a client without a certificate
 	_, _, serverErr, clientErr := handshake(t, server.ServerConfig(), anonymous)
 	if serverErr == nil || clientErr == nil {
-		t.Errorf("let in a caller without certificate: %v, %v", serverErr, clientErr)
+		t.Errorf("accepted a client without a certificate: %v, %v", serverErr, clientErr)
 	}
 }
 
@@ -210,15 +210,15 @@ func TestPeerTLS_rejectsInvalidFiles(t *testing.T) {
 		ca   []byte
 		want string
 	}{
-		"authority of another region": {cert, key, eu.cert, `region "eu"`},
-		"a foreign authority beside":  {cert, key, join(us.cert, eu.cert), `region "eu"`},
-		"not signed by the authority": {cert, key, otherCA, "unknown authority"},
-		"key of another certificate":  {cert, otherKey, us.cert, "private key"},
-		"expired":                     {old, oldKey, us.cert, "expired"},
-		"a node as authority":         {cert, key, cert, "not an authority"},
-		"an authority as node":        {us.cert, us.key, us.cert, "not a node"},
-		"no authority":                {cert, key, []byte("\n"), "no certificate"},
-		"key among authorities":       {cert, key, join(us.cert, []byte(us.key.Reveal())), "PRIVATE KEY"},
+		"authority of another region":  {cert, key, eu.cert, `region "eu"`},
+		"additional foreign authority": {cert, key, join(us.cert, eu.cert), `region "eu"`},
+		"not signed by the authority":  {cert, key, otherCA, "unknown authority"},
+		"key of another certificate":   {cert, otherKey, us.cert, "private key"},
+		"expired":                      {old, oldKey, us.cert, "expired"},
+		"a node as authority":          {cert, key, cert, "not an authority"},
+		"an authority as node":         {us.cert, us.key, us.cert, "not a node"},
+		"no authority":                 {cert, key, []byte("\n"), "no certificate"},
+		"key among authorities":        {cert, key, join(us.cert, []byte(us.key.Reveal())), "PRIVATE KEY"},
 	}
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -228,7 +228,7 @@ func TestPeerTLS_rejectsInvalidFiles(t *testing.T) {
 			assertErrorContains(t, err, tt.want)
 		})
 	}
-	t.Run("key open to every user", func(t *testing.T) {
+	t.Run("world-readable key", func(t *testing.T) {
 		dir := t.TempDir()
 		writePeer(t, dir, cert, key, us.cert)
 		writeFile(t, filepath.Join(dir, "key"), key.Reveal(), 0o644)
@@ -321,12 +321,12 @@ func TestPeerTLS_authorityRotation(t *testing.T) {
 func assertErrorContains(t *testing.T, err error, substrings ...string) {
 	t.Helper()
 	if err == nil {
-		t.Error("not refused")
+		t.Error("got nil, want an error")
 		return
 	}
 	for _, want := range substrings {
 		if !strings.Contains(err.Error(), want) {
-			t.Errorf("refused with %q, want %q in it", err, want)
+			t.Errorf("got error %q, want it to contain %q", err, want)
 		}
 	}
 }

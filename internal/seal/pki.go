@@ -72,7 +72,7 @@ func IssueNode(caCertPEM []byte, caKeyPEM Secret, node string, hosts []string, n
 		return nil, Secret{}, fmt.Errorf("issue node certificate: %w", err)
 	}
 	if !isValidName(node) {
-		return nil, Secret{}, fmt.Errorf("issue node certificate: %q is not a node name", node)
+		return nil, Secret{}, fmt.Errorf("issue node certificate: invalid node name %q", node)
 	}
 	identity.Node = node
 	notAfter := now.Add(validity)
@@ -80,7 +80,7 @@ func IssueNode(caCertPEM []byte, caKeyPEM Secret, node string, hosts []string, n
 		notAfter = authority.Leaf.NotAfter
 	}
 	if !notAfter.After(now) {
-		return nil, Secret{}, errors.New("issue node certificate: it would already be expired")
+		return nil, Secret{}, errors.New("issue node certificate: the certificate would already be expired")
 	}
 	template := &x509.Certificate{
 		Subject:               pkix.Name{CommonName: node},
@@ -133,7 +133,7 @@ func AuthorityIdentity(cert *x509.Certificate) (Identity, error) {
 
 func newAuthority(identity Identity, now time.Time) (certPEM []byte, keyPEM Secret, err error) {
 	if !isValidLabel(identity.Region) {
-		return nil, Secret{}, fmt.Errorf("new authority: %q is not a region name", identity.Region)
+		return nil, Secret{}, fmt.Errorf("new authority: invalid region name %q", identity.Region)
 	}
 	template := &x509.Certificate{
 		Subject:               pkix.Name{CommonName: "domicile " + identity.Region},
@@ -174,7 +174,7 @@ func (i Identity) uri() *url.URL {
 // be exactly what Identity.uri produces, with no port, query or escapes.
 func parseIdentity(cert *x509.Certificate) (Identity, error) {
 	if len(cert.URIs) != 1 || cert.URIs[0].Scheme != identityScheme {
-		return Identity{}, errors.New("the certificate carries no domicile identity")
+		return Identity{}, errors.New("the certificate has no domicile identity")
 	}
 	uri := cert.URIs[0]
 	identity := Identity{Cluster: uri.Host}
@@ -186,7 +186,7 @@ func parseIdentity(cert *x509.Certificate) (Identity, error) {
 		identity.Region, identity.Node = parts[1], parts[3]
 	}
 	if !isValidLabel(identity.Region) || !isValidLabel(identity.Cluster) || identity.String() != uri.String() {
-		return Identity{}, fmt.Errorf("the certificate's identity %q is not understood", uri)
+		return Identity{}, fmt.Errorf("the certificate has an invalid identity %q", uri)
 	}
 	return identity, nil
 }

@@ -91,10 +91,10 @@ func TestIssueNode(t *testing.T) {
 		t.Error(err)
 	}
 	if _, err := AuthorityIdentity(cert); err == nil {
-		t.Error("took a node for an authority")
+		t.Error("accepted a node certificate as a CA")
 	}
 	if _, err := CertificateIdentity(mustParseCertificate(t, us.cert)); err == nil {
-		t.Error("took an authority for a node")
+		t.Error("accepted a CA certificate as a node")
 	}
 }
 
@@ -141,7 +141,7 @@ func TestIssueNode_doesNotOutliveCA(t *testing.T) {
 	us := newRegion(t, "us")
 	certPEM, _ := us.issue(t, "n1", time.Now(), 20*authorityValidity)
 	if got, limit := mustParseCertificate(t, certPEM).NotAfter, mustParseCertificate(t, us.cert).NotAfter; !got.Equal(limit) {
-		t.Errorf("valid until %s, the authority until %s", got, limit)
+		t.Errorf("certificate expires at %s, want the CA's expiry %s", got, limit)
 	}
 }
 
@@ -153,11 +153,11 @@ func TestRenewAuthority(t *testing.T) {
 	}
 	renewed := region{cert, key}
 	if renewed.identity(t) != us.identity(t) || renewed.key.Equal(us.key) {
-		t.Error("the renewed authority has another identity or the same key")
+		t.Error("the renewed CA must have the same identity and a new key")
 	}
 	nodeCert, _ := us.issue(t, "n1", time.Now(), time.Hour)
 	if _, _, err := RenewAuthority(nodeCert, time.Now()); err == nil {
-		t.Error("made an authority of a node")
+		t.Error("renewed a node certificate as a CA")
 	}
 }
 
@@ -197,7 +197,7 @@ func TestCertificateIdentity_rejectsMalformedURIs(t *testing.T) {
 		t.Error("accepted two identities")
 	}
 	if _, err := CertificateIdentity(&x509.Certificate{}); err == nil {
-		t.Error("accepted no identity")
+		t.Error("accepted a certificate without an identity")
 	}
 }
 
@@ -212,7 +212,7 @@ func TestSigningKey(t *testing.T) {
 		}
 	}
 	if _, err := NewSigningKey("none"); err == nil {
-		t.Error("made a key for none")
+		t.Error("generated a key for the algorithm none")
 	}
 	var bad = []string{"", testSecret, "-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n"}
 	for _, text := range bad {
@@ -249,6 +249,6 @@ func TestSelfSignedCertificate(t *testing.T) {
 		t.Errorf("%+v", certificate)
 	}
 	if public, ok := key.Public().(*rsa.PublicKey); !ok || !public.Equal(certificate.PublicKey) {
-		t.Error("it is another key's")
+		t.Error("the certificate has the wrong public key")
 	}
 }

@@ -69,7 +69,7 @@ func (s Sealed) MarshalJSON() ([]byte, error) { return json.Marshal(s.String()) 
 
 func (s Scope) validate() error {
 	if s.Region == "" || s.Cluster == "" || s.Row == "" || s.Field == "" {
-		return errors.New("the place lacks a region, cluster, row or field")
+		return errors.New("the scope must have a region, cluster, row and field")
 	}
 	return nil
 }

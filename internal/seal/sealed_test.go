@@ -73,7 +73,7 @@ func TestOpen_detectsEveryModifiedByte(t *testing.T) {
 	}
 	for n := range sealed {
 		if _, err := ring.Open(testScope, sealed[:n]); !errors.Is(err, ErrNotAuthentic) {
-			t.Errorf("cut to %d bytes: %v", n, err)
+			t.Errorf("truncated to %d bytes: %v", n, err)
 		}
 	}
 	if _, err := ring.Open(testScope, append(bytes.Clone(sealed), 0)); !errors.Is(err, ErrNotAuthentic) {
@@ -84,7 +84,7 @@ func TestOpen_detectsEveryModifiedByte(t *testing.T) {
 func TestSeal_isRandomized(t *testing.T) {
 	ring := GenerateKeyring()
 	if bytes.Equal(mustSeal(t, ring, "s"), mustSeal(t, ring, "s")) {
-		t.Error("equal secrets look equal when sealed")
+		t.Error("sealing a secret twice produced the same ciphertext")
 	}
 }
 

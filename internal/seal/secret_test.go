@@ -91,7 +91,7 @@ func TestSecret_basics(t *testing.T) {
 	}
 	a := NewSecret("a")
 	if a.IsZero() || a.Reveal() != "a" {
-		t.Error("the secret is lost")
+		t.Error("Reveal did not return the value")
 	}
 	if !a.Equal(NewSecret("a")) || a.Equal(NewSecret("b")) || a.Equal(none) || !none.Equal(NewSecret("")) {
 		t.Error("Equal is wrong")
@@ -104,7 +104,7 @@ func TestSecret_fromJSON(t *testing.T) {
 		t.Errorf("got %q, %v", body.ClientSecret.Reveal(), err)
 	}
 	if err := json.Unmarshal([]byte(`{"clientSecret":"[redacted]"}`), &body); err == nil {
-		t.Error("took the redaction mark for a secret")
+		t.Error("accepted the redaction placeholder as a secret")
 	}
 }
 
@@ -118,7 +118,7 @@ func TestReadSecretFile(t *testing.T) {
 		{"line end", testSecret + "\n", 0o640, testSecret, ""},
 		{"byte-order mark", "\uFEFF" + testSecret + "\r\n", 0o600, testSecret, ""},
 		{"windows line end", testSecret + "\r\n", 0o400, testSecret, ""},
-		{"inner spaces stay", " a b ", 0o600, " a b ", ""},
+		{"spaces are preserved", " a b ", 0o600, " a b ", ""},
 		{"two lines", testSecret + "\n" + testSecret, 0o600, "", "has 2 lines"},
 		{"empty", "", 0o600, "", "is empty"},
 		{"only a line end", "\n", 0o600, "", "is empty"},
@@ -184,7 +184,7 @@ func TestReadTokenFile_explainsMalformedFiles(t *testing.T) {
 	}
 	writeFile(t, path, "YWJj\r\nZGVm\r\n", 0o600)
 	if got, err := ReadKeyFile(path); err != nil || got.Reveal() != "YWJj\r\nZGVm" {
-		t.Errorf("a key that a tool wrapped: %q, %v", got.Reveal(), err)
+		t.Errorf("key with wrapped lines: %q, %v", got.Reveal(), err)
 	}
 }
 

@@ -28,22 +28,22 @@ func NewSigningKey(algorithm string) (Secret, error) {
 		}
 		return encodeKey(key)
 	}
-	return Secret{}, fmt.Errorf("new signing key: algorithm %q is not offered", algorithm)
+	return Secret{}, fmt.Errorf("new signing key: unsupported algorithm %q", algorithm)
 }
 
 // ParseSigningKey parses a PEM-encoded PKCS #8 private key. Errors never include key material.
 func ParseSigningKey(keyPEM Secret) (crypto.Signer, error) {
 	block, _ := pem.Decode([]byte(keyPEM.Reveal()))
 	if block == nil {
-		return nil, errors.New("parse signing key: not PEM")
+		return nil, errors.New("parse signing key: the key is not PEM-encoded")
 	}
 	key, err := x509.ParsePKCS8PrivateKey(block.Bytes)
 	if err != nil {
-		return nil, errors.New("parse signing key: not PKCS #8")
+		return nil, errors.New("parse signing key: the key is not in PKCS #8 format")
 	}
 	signer, ok := key.(crypto.Signer)
 	if !ok {
-		return nil, fmt.Errorf("parse signing key: a %T does not sign", key)
+		return nil, fmt.Errorf("parse signing key: key type %T cannot be used for signing", key)
 	}
 	return signer, nil
 }
@@ -58,7 +58,7 @@ func SelfSignedCertificate(key crypto.Signer, name string, notBefore, notAfter t
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
 	if err != nil {
-		return nil, fmt.Errorf("certify a signing key: %w", err)
+		return nil, fmt.Errorf("create certificate for signing key: %w", err)
 	}
 	return der, nil
 }

@@ -13,7 +13,7 @@ import (
 )
 
 // ErrChanged is returned if the signature of a statement does not match its text.
-var ErrChanged = errors.New("it was changed after it was signed")
+var ErrChanged = errors.New("the file was changed after it was signed")
 
 // signature is the last line of a statement, encoded as JSON. Appending the signature to the text keeps the statement
 // in a single readable file.
@@ -63,7 +63,7 @@ func (a *Authorities) Verify(signed []byte) (Statement, error) {
 	jsonErr := json.Unmarshal(last, &s)
 	leaf, err := x509.ParseCertificate(s.Certificate)
 	if jsonErr != nil || err != nil {
-		return Statement{}, errors.New("its last line is no signature: it is cut off, or something was added")
+		return Statement{}, errors.New("the last line is not a signature; the file is cut off or text was added to it")
 	}
 	// Check the signature before the certificate chain, so that a modified file is reported as modified regardless of
 	// the CA file.
@@ -72,7 +72,7 @@ func (a *Authorities) Verify(signed []byte) (Statement, error) {
 	}
 	node, err := a.verify(leaf, x509.ExtKeyUsageAny, s.At)
 	if err != nil {
-		return Statement{}, fmt.Errorf("its signer is not trusted: %w", err)
+		return Statement{}, fmt.Errorf("the signer is not trusted: %w", err)
 	}
 	return Statement{text, node, s.At}, nil
 }

@@ -42,7 +42,7 @@ func FuzzStatement(f *testing.F) {
 	f.Add(mustSign(f, node, time.Now()))
 	f.Fuzz(func(t *testing.T, signed []byte) {
 		if s, err := node.Authorities().Verify(signed); err == nil && string(s.Text) != statementText {
-			t.Errorf("the node never said %q", s.Text)
+			t.Errorf("verified text that the node never signed: %q", s.Text)
 		}
 	})
 }

@@ -180,7 +180,7 @@ func (s *streamReader) fill() {
 	index := s.count
 	plain, err := s.aead.Open(s.plain[:0], s.nextNonce(last), sealed, s.aad)
 	if err != nil || (last && len(plain) == 0 && index > 0) {
-		s.err = fmt.Errorf("read sealed stream: %w: chunk %d is altered, misplaced or cut", ErrNotAuthentic, index)
+		s.err = fmt.Errorf("read sealed stream: %w: chunk %d is modified, out of order or truncated", ErrNotAuthentic, index)
 		return
 	}
 	s.rest = plain

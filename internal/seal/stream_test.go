@@ -82,7 +82,7 @@ func TestStream_detectsTampering(t *testing.T) {
 			t.Errorf("%s: got %d bytes, %v", name, len(got), err)
 		}
 		if !bytes.HasPrefix(pattern(4*chunkSize), got) {
-			t.Errorf("%s: handed out bytes that are not the stream's beginning", name)
+			t.Errorf("%s: returned bytes that are not a prefix of the plaintext", name)
 		}
 	}
 }
@@ -94,10 +94,10 @@ func TestStream_detectsEveryModifiedByte(t *testing.T) {
 		altered := bytes.Clone(sealed)
 		altered[i] ^= 1
 		if _, err := openStream(box, bytes.NewReader(altered)); err == nil {
-			t.Errorf("byte %d altered: opened", i)
+			t.Errorf("the stream opened after byte %d was modified", i)
 		}
 		if _, err := openStream(box, bytes.NewReader(sealed[:i])); !errors.Is(err, ErrNotAuthentic) {
-			t.Errorf("cut to %d bytes: %v", i, err)
+			t.Errorf("truncated to %d bytes: %v", i, err)
 		}
 	}
 }
@@ -230,7 +230,7 @@ func FuzzStreamReader(f *testing.F) {
 	f.Fuzz(func(t *testing.T, sealed []byte) {
 		got, err := openStream(box, bytes.NewReader(sealed))
 		if !bytes.HasPrefix(pattern(2*chunkSize), got) {
-			t.Fatal("handed out bytes that nobody sealed")
+			t.Fatal("returned bytes that were never sealed")
 		}
 		if err != nil {
 			return

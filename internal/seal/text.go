@@ -16,7 +16,7 @@ func (b *Box) SealText(plaintext, aad []byte) string {
 func (b *Box) OpenText(text string, aad []byte) ([]byte, error) {
 	sealed, err := base64.RawURLEncoding.DecodeString(text)
 	if err != nil {
-		return nil, fmt.Errorf("%w: not base64url", ErrNotAuthentic)
+		return nil, fmt.Errorf("%w: invalid base64url encoding", ErrNotAuthentic)
 	}
 	return b.Open(nil, sealed, aad)
 }

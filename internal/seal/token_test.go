@@ -14,14 +14,14 @@ func TestMintToken(t *testing.T) {
 		secret, hash := MintToken("dom_us_")
 		token := secret.Reveal()
 		if !format.MatchString(token) {
-			t.Fatalf("token %q has the wrong shape", token)
+			t.Fatalf("token %q has the wrong format", token)
 		}
 		if seen[token] {
-			t.Fatal("a token came twice")
+			t.Fatal("duplicate token")
 		}
 		seen[token] = true
 		if hash != sha256.Sum256([]byte(token)) || !EqualHash(hash, HashToken(token)) {
-			t.Fatal("the hash is not that of the whole token")
+			t.Fatal("the hash does not cover the whole token")
 		}
 		body := token[:len(token)-checksumChars]
 		if checksum(body) != token[len(body):] {
@@ -53,7 +53,7 @@ func TestRandomBase62_isUniform(t *testing.T) {
 	for _, char := range base62 {
 		// The expected count is 200. A difference of 100 is seven standard deviations.
 		if n := strings.Count(text, string(char)); n < 100 || n > 300 {
-			t.Errorf("letter %c came %d times, want about 200", char, n)
+			t.Errorf("character %c occurred %d times, want about 200", char, n)
 		}
 	}
 }
@@ -96,7 +96,7 @@ func TestNewID(t *testing.T) {
 	for range 1000 {
 		id := NewID()
 		if !format.MatchString(id) || seen[id] {
-			t.Fatalf("id %q has the wrong shape or came twice", id)
+			t.Fatalf("ID %q is malformed or a duplicate", id)
 		}
 		seen[id] = true
 	}
@@ -114,7 +114,7 @@ func TestRandomText(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 	if first, second := NewRequestID(), NewRequestID(); first == second {
-		t.Error("a request id came twice")
+		t.Error("duplicate request ID")
 	}
 }
 
@@ -123,7 +123,7 @@ func TestIDs_neverBeginWithAHyphen(t *testing.T) {
 	for range 2000 { // 1 in 64 random base64url strings starts with a hyphen
 		for _, id := range []string{RandomText(32), RandomText(9), RandomBase32(10), NewID()} {
 			if id[0] == '-' {
-				t.Fatalf("%q would be a flag", id)
+				t.Fatalf("%q would be parsed as a flag", id)
 			}
 		}
 	}

@@ -52,7 +52,7 @@ func TestEvent(t *testing.T) {
 func TestEvent_acceptsNilReceiver(t *testing.T) {
 	e := EventFrom(context.Background())
 	if e != nil {
-		t.Fatal("event from nowhere")
+		t.Fatal("got an event from an empty context")
 	}
 	e.SetOrganization("x")
 	e.SetStatus(500)

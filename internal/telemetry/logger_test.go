@@ -18,7 +18,7 @@ func TestNewLogger_renamesDuplicateKeys(t *testing.T) {
 		log  func(*slog.Logger)
 		want string // the rest of the line after time, level and message
 	}{
-		"nothing in the way": {func(l *slog.Logger) { l.Info("m", "seq", 1) }, `"seq":1`},
+		"no conflict": {func(l *slog.Logger) { l.Info("m", "seq", 1) }, `"seq":1`},
 		"built-in keys": {
 			func(l *slog.Logger) { l.Info("m", "level", 3, "time", "2s", "msg", "x") },
 			`"attr_level":3,"attr_time":"2s","attr_msg":"x"`,

@@ -27,7 +27,7 @@ func NewRegistry() *prometheus.Registry {
 func buildInfo() prometheus.Collector {
 	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name:        "domicile_build_info",
-		Help:        "Always 1; the labels name the build.",
+		Help:        "Always 1. The labels identify the build.",
 		ConstLabels: prometheus.Labels{"version": release.Version(), "revision": release.Commit(), "go": runtime.Version()},
 	}, func() float64 { return 1 })
 }
@@ -37,7 +37,7 @@ func buildInfo() prometheus.Collector {
 func ClusterInfo(id string) prometheus.Collector {
 	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name:        "domicile_cluster_info",
-		Help:        "Always 1; the label is the id of the node's cluster.",
+		Help:        "Always 1. The label is the ID of the node's cluster.",
 		ConstLabels: prometheus.Labels{"cluster_id": id},
 	}, func() float64 { return 1 })
 }
@@ -46,7 +46,7 @@ func ClusterInfo(id string) prometheus.Collector {
 func DroppedLines(w *BufferedWriter) prometheus.Collector {
 	return prometheus.NewCounterFunc(prometheus.CounterOpts{
 		Name: "domicile_log_lines_dropped_total",
-		Help: "Log lines lost because the log sink was too slow.",
+		Help: "Log lines dropped because the log sink was too slow.",
 	}, func() float64 { return float64(w.Dropped()) })
 }
 
@@ -63,16 +63,16 @@ func NewHTTPMetrics(reg prometheus.Registerer) *HTTPMetrics {
 	m := &HTTPMetrics{
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "domicile_http_requests_total",
-			Help: "Requests answered, by route class, method and status class.",
+			Help: "Completed requests, by route class, method and status class.",
 		}, []string{"class", "method", "status"}),
 		duration: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Name:    "domicile_http_request_seconds",
-			Help:    "Time to answer a request, by route class.",
+			Help:    "Request duration, by route class.",
 			Buckets: []float64{.0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10},
 		}, []string{"class"}),
 		inFlight: prometheus.NewGaugeVec(prometheus.GaugeOpts{
 			Name: "domicile_http_requests_in_flight",
-			Help: "Requests being answered now, by route class.",
+			Help: "Requests in progress, by route class.",
 		}, []string{"class"}),
 	}
 	reg.MustRegister(m.requests, m.duration, m.inFlight)

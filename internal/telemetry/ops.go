@@ -49,7 +49,7 @@ type Ops struct {
 func NewOps(cfg OpsConfig) (*Ops, error) {
 	listener, err := net.Listen("tcp", cfg.Addr)
 	if err != nil {
-		return nil, fmt.Errorf("listen for operations: %w", err)
+		return nil, fmt.Errorf("open private listener: %w", err)
 	}
 	o := &Ops{cfg: cfg, listener: listener}
 	o.server = &http.Server{
@@ -82,7 +82,7 @@ func (o *Ops) Serve(ctx context.Context) error {
 	if errors.Is(err, http.ErrServerClosed) {
 		return nil
 	}
-	return fmt.Errorf("serve operations: %w", err)
+	return fmt.Errorf("serve private listener: %w", err)
 }
 
 func (o *Ops) routes() http.Handler {
@@ -140,7 +140,7 @@ func writeChecks(w http.ResponseWriter, checks, warnings []Check) {
 func writeReport(w http.ResponseWriter, report any) {
 	body, err := json.MarshalIndent(report, "", "  ")
 	if err != nil {
-		http.Error(w, "the report cannot be rendered", http.StatusInternalServerError)
+		http.Error(w, "cannot encode the report as JSON", http.StatusInternalServerError)
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")
@@ -157,12 +157,12 @@ func (o *Ops) getLevel(w http.ResponseWriter, _ *http.Request) {
 func (o *Ops) setLevel(w http.ResponseWriter, r *http.Request) {
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, 64))
 	if err != nil {
-		http.Error(w, "level expected: debug, info, warn or error", http.StatusBadRequest)
+		http.Error(w, "log level must be debug, info, warn or error", http.StatusBadRequest)
 		return
 	}
 	var level slog.Level
 	if err := level.UnmarshalText([]byte(strings.TrimSpace(string(body)))); err != nil {
-		http.Error(w, "level expected: debug, info, warn or error", http.StatusBadRequest)
+		http.Error(w, "log level must be debug, info, warn or error", http.StatusBadRequest)
 		return
 	}
 	o.cfg.Level.Set(level)

@@ -51,7 +51,7 @@ func TestExport_addsDefaultSignalPath(t *testing.T) {
 		"https://host/v1/traces": "https://host/v1/traces", "https://host/in?key=1": "https://host/in?key=1",
 	} {
 		if got := withDefaultPath(given, "/v1/traces"); got != want {
-			t.Errorf("%s leads to %s, want %s", given, got, want)
+			t.Errorf("%s: got %s, want %s", given, got, want)
 		}
 	}
 	c := newFakeCollector(t)
@@ -62,7 +62,7 @@ func TestExport_addsDefaultSignalPath(t *testing.T) {
 	_, span := tracing.Tracer("test").Start(t.Context(), "one")
 	span.End()
 	if err := tracing.Shutdown(t.Context()); err != nil || c.paths["/v1/traces"] == "" || len(c.paths) != 1 {
-		t.Errorf("%v, came to %v", err, c.paths)
+		t.Errorf("error %v, collector received %v", err, c.paths)
 	}
 }
 
@@ -90,7 +90,7 @@ func TestExport_logsOutageOnce(t *testing.T) {
 	exportSpans(3)
 	lines := strings.Split(strings.TrimSpace(log.String()), "\n")
 	if len(lines) != 2 || !strings.Contains(lines[0], "spans not exported") || !strings.Contains(lines[1], "spans exported again") || !strings.Contains(lines[1], "lost=5") {
-		t.Errorf("the log says:\n%s", log.String())
+		t.Errorf("unexpected log output:\n%s", log.String())
 	}
 	if err := tracing.Shutdown(t.Context()); err != nil {
 		t.Error(err)
@@ -120,13 +120,13 @@ func TestExport_sendsMetricsAndLogs(t *testing.T) {
 		}
 	}
 	if got := c.paths["/v1/metrics"]; !strings.Contains(got, "domicile_build_info") || !strings.Contains(got, "us-1") {
-		t.Errorf("metrics that came: %q", got)
+		t.Errorf("exported metrics: %q", got)
 	}
 	if got := c.paths["/v1/logs"]; !strings.Contains(got, "for both") || !strings.Contains(got, "acme") || strings.Contains(got, "for nobody") {
-		t.Errorf("lines that came: %q", got)
+		t.Errorf("exported log lines: %q", got)
 	}
 	if !strings.Contains(output.String(), "for both") {
-		t.Errorf("our own log has %q", output.String())
+		t.Errorf("local log: %q", output.String())
 	}
 	c.setDown(true)
 	if stopMetrics, err = ExportMetrics(t.Context(), config, NewRegistry()); err != nil {

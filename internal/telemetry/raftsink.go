@@ -45,8 +45,8 @@ func raftGauges() []raftMetric {
 	return []raftMetric{
 		{"raft.peers", "domicile_raft_peers", "Servers in the raft configuration.", 1, nil},
 		{"raft.leader.oldestLogAge", "domicile_raft_oldest_log_age_seconds", "Age of the oldest entry in the leader's log.", milli, nil},
-		{"raft.fsm.lastRestoreDuration", "domicile_raft_fsm_last_restore_seconds", "Time the last restore of the FSM took.", milli, nil},
-		{"raft.boltdb.freelistBytes", "domicile_raft_boltdb_freelist_bytes", "Bytes of the log store's free list.", 1, nil},
+		{"raft.fsm.lastRestoreDuration", "domicile_raft_fsm_last_restore_seconds", "Duration of the last FSM restore.", milli, nil},
+		{"raft.boltdb.freelistBytes", "domicile_raft_boltdb_freelist_bytes", "Size of the log store's free list, in bytes.", 1, nil},
 		{"raft.boltdb.freePageBytes", "domicile_raft_boltdb_free_page_bytes", "Bytes in free pages of the log store.", 1, nil},
 	}
 }
@@ -73,7 +73,7 @@ func raftSamples() []raftMetric {
 		{"raft.fsm.applyBatchNum", "domicile_raft_fsm_apply_entries", "Entries per batch applied by the FSM.", 1, size},
 		{"raft.rpc.installSnapshot", "domicile_raft_install_snapshot_seconds", "Time to install a snapshot sent by the leader.", milli, slow},
 		{"raft.rpc.appendEntries.storeLogs", "domicile_raft_follower_store_seconds", "Time a follower takes to store entries.", milli, fast},
-		{"raft.replication.appendEntries.rpc", "domicile_raft_replication_seconds", "Round trip of replicating entries to a follower.", milli, fast},
+		{"raft.replication.appendEntries.rpc", "domicile_raft_replication_seconds", "Round-trip time of replicating entries to a follower.", milli, fast},
 		{"raft.thread.main.saturation", "domicile_raft_main_saturation_ratio", "Share of time that raft's main goroutine is busy.", 1, ratio},
 		{"raft.thread.fsm.saturation", "domicile_raft_fsm_saturation_ratio", "Share of time that raft's FSM goroutine is busy.", 1, ratio},
 		{"raft.boltdb.storeLogs", "domicile_raft_boltdb_store_seconds", "Time to write entries to the log store, fsync included.", milli, fast},

@@ -129,7 +129,7 @@ func (e *environment) exportsOTLP(name string) bool {
 		}
 	}
 	if list != "" && list != "none" {
-		e.warn("%s counts as none: only otlp is supported", name)
+		e.warn("%s is treated as none: only otlp is supported", name)
 	}
 	return list == ""
 }

@@ -48,7 +48,7 @@ func TestResolve_collectors(t *testing.T) {
 		"none and lists":   {variables: baseVariable + "LOGS_EXPORTER=NONE METRICS_EXPORTER=console,otlp", want: [3]string{traces, metrics}},
 		"another exporter": {variables: baseVariable + "METRICS_EXPORTER=prometheus", want: [3]string{traces, "", logs}, warning: "counts as none"},
 		"grpc":             {variables: baseVariable + "EXPORTER_OTLP_PROTOCOL=grpc", warning: "grpc"},
-		"grpc but for one": {
+		"grpc except for logs": {
 			variables: baseVariable + "EXPORTER_OTLP_PROTOCOL=grpc EXPORTER_OTLP_LOGS_PROTOCOL=http/protobuf", want: [3]string{2: logs}, warning: "grpc",
 		},
 		"disabled":           {variables: baseVariable + "SDK_DISABLED=True"},
@@ -120,7 +120,7 @@ func FuzzResolve(f *testing.F) {
 		for _, address := range []string{s.Traces, s.Metrics, s.Logs} {
 			// The SDK would fall back to its default URL if it could not parse this one.
 			if u, err := url.Parse(address); address != "" && (err != nil || u.Hostname() == "" || u.Path == "") {
-				t.Fatalf("%q is no collector: %v", address, err)
+				t.Fatalf("%q is not a valid collector URL: %v", address, err)
 			}
 		}
 		file := FileSettings{Traces: "http://127.0.0.1", Metrics: "http://127.0.0.1", Logs: "http://127.0.0.1", Sample: new(0.5)}

@@ -128,7 +128,7 @@ func TestTracing_ratio(t *testing.T) {
 		ctx, root := tracing.Tracer("x").Start(t.Context(), "root")
 		_, child := tracing.Tracer("x").Start(ctx, "child")
 		if root.SpanContext().IsSampled() != child.SpanContext().IsSampled() {
-			t.Fatal("child decides for itself")
+			t.Fatal("the child's sampling decision differs from its parent's")
 		}
 		if root.SpanContext().IsSampled() {
 			sampled++
@@ -258,7 +258,7 @@ func TestTracing_retriesUntilCollectorRecovers(t *testing.T) {
 			t.Errorf("the collector got %q", body)
 		}
 	default:
-		t.Errorf("the span was given up after %d tries", attempts.Load())
+		t.Errorf("the span was dropped after %d attempts", attempts.Load())
 	}
 }
 
@@ -285,6 +285,6 @@ func TestTracing_shutdownWithoutCollector(t *testing.T) {
 		t.Error(err)
 	}
 	if !strings.Contains(logged.String(), "not exported in time") {
-		t.Errorf("the log says %q", logged.String())
+		t.Errorf("unexpected log output %q", logged.String())
 	}
 }

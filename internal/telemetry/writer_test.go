@@ -42,7 +42,7 @@ func eventually(t *testing.T, description string, ok func() bool) {
 	deadline := time.Now().Add(5 * time.Second)
 	for !ok() {
 		if time.Now().After(deadline) {
-			t.Fatalf("not in time: %s", description)
+			t.Fatalf("timed out waiting for %s", description)
 		}
 		time.Sleep(time.Millisecond)
 	}

@@ -13,15 +13,15 @@ import (
 
 // expectations maps the suffix of a JSON decoder error to a description of the expected input.
 var expectations = []struct{ suffix, want string }{
-	{"after top-level value", "nothing more, as the JSON is complete before it"},
-	{"looking for beginning of object key string", `a name in "double quotes"`},
+	{"after top-level value", "no more text after the top-level value"},
+	{"looking for beginning of object key string", `a key in "double quotes"`},
 	{"looking for beginning of value", "a value"},
-	{"after object key:value pair", "a comma or } behind the value before it"},
-	{"after object key", "a colon behind the name"},
-	{"after array element", "a comma or ] behind the value before it"},
-	{"in string literal", `\n or \t in place of a line end or tab within "…"`},
-	{"in string escape code", `one of " \ / b f n r t u behind a backslash`},
-	{`in \u hexadecimal character escape`, `four hexadecimal digits behind \u`},
+	{"after object key:value pair", "a comma or } after the previous value"},
+	{"after object key", "a colon after the key"},
+	{"after array element", "a comma or ] after the previous value"},
+	{"in string literal", `\n or \t instead of a line break or tab in a string`},
+	{"in string escape code", `one of " \ / b f n r t u after a backslash`},
+	{`in \u hexadecimal character escape`, `four hexadecimal digits after \u`},
 }
 
 // CheckJSON returns an error if text is not valid JSON or has a duplicate key. The error gives the position and what
@@ -29,7 +29,7 @@ var expectations = []struct{ suffix, want string }{
 func CheckJSON(text []byte) error {
 	if !utf8.Valid(text) { // the decoder would silently replace invalid bytes
 		valid := strings.ToValidUTF8(string(text), "\x00")
-		return fmt.Errorf("is in another encoding from %s: save it as UTF-8", formatPosition(text, strings.IndexByte(valid, 0)))
+		return fmt.Errorf("has invalid UTF-8 at %s; save it as UTF-8", formatPosition(text, strings.IndexByte(valid, 0)))
 	}
 	if len(bytes.TrimSpace(text)) == 0 {
 		return errors.New("is empty")
@@ -41,17 +41,17 @@ func CheckJSON(text []byte) error {
 		return cmp.Or(err, checkDuplicateKeys(json.NewDecoder(bytes.NewReader(text)), text))
 	}
 	if syntaxErr.Error() == "unexpected end of JSON input" {
-		return fmt.Errorf("is no JSON: it ends in the middle, at %s", formatPosition(text, len(text)))
+		return fmt.Errorf("is not valid JSON: unexpected end of input at %s", formatPosition(text, len(text)))
 	}
 	offset := int(syntaxErr.Offset) - 1
-	want := "a number, true, false, null or a text in \"double quotes\""
+	want := "a number, true, false, null or a string in \"double quotes\""
 	for _, row := range expectations {
 		if strings.HasSuffix(syntaxErr.Error(), row.suffix) {
 			want = row.want
 			break
 		}
 	}
-	return fmt.Errorf("is no JSON at %s: it needs %s%s", formatPosition(text, offset), want, syntaxHint(text[offset:]))
+	return fmt.Errorf("is not valid JSON at %s: expected %s%s", formatPosition(text, offset), want, syntaxHint(text[offset:]))
 }
 
 // checkDuplicateKeys returns an error if an object has a duplicate key. The decoder would otherwise silently use the
@@ -76,7 +76,7 @@ func checkDuplicateKeys(decoder *json.Decoder, text []byte) error {
 			current := stack[len(stack)-1]
 			if name, isString := token.(string); isString && !current.value {
 				if current.names[name] {
-					return fmt.Errorf("has %q twice in one object, at %s: delete one", name, formatPosition(text, int(decoder.InputOffset())))
+					return fmt.Errorf("has a duplicate key %q at %s; remove one of them", name, formatPosition(text, int(decoder.InputOffset())))
 				}
 				current.names[name] = true
 			}
@@ -104,17 +104,17 @@ func syntaxHint(text []byte) string {
 	r, _ := utf8.DecodeRune(text)
 	switch {
 	case r == '}' || r == ']':
-		return ", or no comma before the bracket"
+		return "; remove any trailing comma before the bracket"
 	case r == '/' || r == '#':
-		return "; JSON has no comments"
+		return "; JSON does not allow comments"
 	case r == '`':
 		return "; delete the ``` around the text"
 	case r == '\'':
-		return ", not in single ones"
+		return "; JSON does not allow single quotes"
 	case unicode.In(r, unicode.Pi, unicode.Pf) || r == '„' || r == '‚':
-		return fmt.Sprintf(", and there is a typographic quote (%c)", r)
+		return fmt.Sprintf(", but found a typographic quote (%c)", r)
 	case r > ' ' && isInvisible(r):
-		return fmt.Sprintf(", and there is %s", describeRune(r))
+		return fmt.Sprintf(", but found %s", describeRune(r))
 	}
 	return ""
 }
@@ -143,13 +143,13 @@ func ExplainYAML(text []byte, err error) error {
 	for line := range strings.SplitSeq(string(text), "\n") {
 		lineNum++
 		if !utf8.ValidString(line) {
-			return fmt.Errorf("%w; line %d is in another encoding: save the file as UTF-8", err, lineNum)
+			return fmt.Errorf("%w; line %d has invalid UTF-8, so save the file as UTF-8", err, lineNum)
 		}
 		if strings.HasPrefix(line, "```") {
 			return fmt.Errorf("%w; delete the ``` in line %d", err, lineNum)
 		}
 		if r := findSpaceLookalike(line); r != 0 {
-			return fmt.Errorf("%w; line %d has %s where YAML needs a space", err, lineNum, describeRune(r))
+			return fmt.Errorf("%w; line %d has %s where YAML requires a space", err, lineNum, describeRune(r))
 		}
 	}
 	return err
@@ -187,7 +187,7 @@ func findSpaceLookalike(line string) rune {
 func SingleLine(text []byte) (string, error) {
 	line := strings.TrimFunc(string(text), isInvisible)
 	if lines := strings.Count(line, "\n") + 1; lines > 1 {
-		return "", fmt.Errorf("has %d lines: it must hold one, and nothing else", lines)
+		return "", fmt.Errorf("has %d lines, but must have only one", lines)
 	}
 	if i := strings.IndexFunc(line, func(r rune) bool { return unicode.IsControl(r) || unicode.Is(unicode.Cf, r) }); i >= 0 {
 		r, _ := utf8.DecodeRuneInString(line[i:])

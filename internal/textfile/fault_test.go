@@ -58,7 +58,7 @@ func TestExplainYAML_pointsOutInvisibleCharacters(t *testing.T) {
 		}
 	}
 	if err := ExplainYAML([]byte("\ta"), nil); err != nil {
-		t.Errorf("nothing was wrong: %v", err)
+		t.Errorf("got %v for a nil error, want nil", err)
 	}
 }
 

@@ -34,7 +34,7 @@ func TestDecode(t *testing.T) {
 		t.Errorf("bytes of a password became %q, %v", got, err)
 	}
 	if got, err := Decode([]byte("a\rb\r")); err != nil || string(got) != "a\nb\n" {
-		t.Errorf("old line ends became %q, %v", got, err)
+		t.Errorf("carriage returns became %q, %v", got, err)
 	}
 	for name, raw := range map[string][]byte{
 		"without a mark": encodeUTF16(want, 0, 8)[2:], "UTF-32": []byte("\xFF\xFE\x00\x00a\x00\x00\x00"), "cut off": []byte("\xFF\xFEa"),
@@ -62,7 +62,7 @@ func TestRead(t *testing.T) {
 		t.Errorf("read %q, %v", got, err)
 	}
 	if _, err := ReadPrivate(file); err == nil || !strings.Contains(err.Error(), "open to every user") {
-		t.Errorf("a secret that all may read: %v", err)
+		t.Errorf("world-readable secret: %v", err)
 	}
 	write(bytes.Repeat([]byte("a"), MaxSize+1), 0o600)
 	if _, err := ReadPrivate(file); err == nil || !strings.Contains(err.Error(), file+" is larger") {
@@ -70,7 +70,7 @@ func TestRead(t *testing.T) {
 	}
 	write([]byte("a\x00"), 0o600)
 	if _, err := ReadPrivate(file); err == nil || !strings.Contains(err.Error(), file+" is no text") {
-		t.Errorf("no text: %v", err)
+		t.Errorf("binary file: %v", err)
 	}
 }
 

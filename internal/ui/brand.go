@@ -88,16 +88,16 @@ func (b *Brand) ForOrganization(id, name string, c BrandSettings) *Brand {
 func (b Brand) withSettings(c BrandSettings, root string) (*Brand, error) {
 	b.assets = newAssets(root)
 	if utf8.RuneCountInString(c.Name) > maxBrandName || strings.TrimSpace(c.Name) != c.Name || strings.ContainsFunc(c.Name, unicode.IsControl) {
-		return nil, newBrandError("name", "name must be one line of at most %d characters", maxBrandName)
+		return nil, newBrandError("name", "name must be a single line of at most %d characters", maxBrandName)
 	}
 	if u, err := url.Parse(c.Support); c.Support != "" && (err != nil || !(u.Scheme == "https" && u.Host != "" || u.Scheme == "mailto" && u.Opaque != "")) {
-		return nil, newBrandError("support_url", "%s must be an https or e-mail address", message.Field("support_url"))
+		return nil, newBrandError("support_url", "%s must be an https or mailto URL", message.Field("support_url"))
 	}
 	b.Name, b.Support = cmp.Or(c.Name, b.Name), cmp.Or(c.Support, b.Support)
 	if c.Color != "" {
 		parsed, ok := parseColor(c.Color)
 		if !ok {
-			return nil, newBrandError("color", "color %q must be like #1f6153", c.Color)
+			return nil, newBrandError("color", "color %q must be a hex color such as #1f6153", c.Color)
 		}
 		b.Color, b.OnColor, b.Sheet = c.Color, parsed.textColor().String(), b.assets.add("brand.css", brandStyleSheet(parsed))
 	}

@@ -11,13 +11,13 @@ func TestNewBrand_rejectsInvalidSettings(t *testing.T) {
 		BrandSettings
 		want string
 	}{
-		"long name":       {BrandSettings{Name: strings.Repeat("é", maxBrandName+1)}, "name must"},
-		"name of two":     {BrandSettings{Name: "Acme\r\nBcc: x@y.example"}, "name must"},
-		"colour by name":  {BrandSettings{Color: "red"}, "color"},
-		"colour and more": {BrandSettings{Color: "#1f6153;}"}, "color"},
-		"script":          {BrandSettings{Support: "javascript:alert(1)"}, "support_url"},
-		"plain http":      {BrandSettings{Support: "http://help.example"}, "support_url"},
-		"GIF":             {BrandSettings{Logo: "GIF89a"}, "logo is not"},
+		"long name":         {BrandSettings{Name: strings.Repeat("é", maxBrandName+1)}, "name must"},
+		"multiline name":    {BrandSettings{Name: "Acme\r\nBcc: x@y.example"}, "name must"},
+		"named color":       {BrandSettings{Color: "red"}, "color"},
+		"color with suffix": {BrandSettings{Color: "#1f6153;}"}, "color"},
+		"script":            {BrandSettings{Support: "javascript:alert(1)"}, "support_url"},
+		"plain http":        {BrandSettings{Support: "http://help.example"}, "support_url"},
+		"GIF":               {BrandSettings{Logo: "GIF89a"}, "logo is not"},
 	} {
 		if _, err := NewBrand(c.BrandSettings); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v, want %q", name, err, c.want)
@@ -60,7 +60,7 @@ func TestBrand_organizationInheritsFromRegion(t *testing.T) {
 		BrandSettings
 		want, unwanted []string
 	}{
-		"colour":  {BrandSettings{Color: "#ffcc00"}, []string{"<span>Harbour", region.Mark, "/static/brands/1/brand."}, []string{region.Sheet}},
+		"color":   {BrandSettings{Color: "#ffcc00"}, []string{"<span>Harbour", region.Mark, "/static/brands/1/brand."}, []string{region.Sheet}},
 		"name":    {BrandSettings{Name: "Dock"}, []string{"<span>Dock", region.Sheet, region.Support}, []string{"Harbour", region.Mark, `class="mark`}},
 		"logo":    {BrandSettings{Logo: newPNG(t, 9)}, []string{`alt="Acme"`, "· Acme</title>"}, []string{"Harbour", region.Mark, "<span>Acme"}},
 		"damaged": {BrandSettings{Name: "Dock", Color: "red;}"}, []string{"<span>Harbour"}, []string{"/brands/"}},
@@ -71,7 +71,7 @@ func TestBrand_organizationInheritsFromRegion(t *testing.T) {
 		}
 		for i, part := range append(c.want, c.unwanted...) {
 			if strings.Contains(out.String(), part) != (i < len(c.want)) {
-				t.Errorf("%s: about %s in\n%s", name, part, out.String())
+				t.Errorf("%s: %s is missing or unexpected in\n%s", name, part, out.String())
 			}
 		}
 	}

@@ -19,7 +19,7 @@ func TestBrandStyleSheet_hasEnoughContrast(t *testing.T) {
 				colors[found[1]], _ = parseColor(found[2])
 			}
 			if len(colors) != 10 || i == 0 && colors["button"] != brandColor {
-				t.Fatalf("%s becomes %s", brandColor, modes[i])
+				t.Fatalf("%s: unexpected style sheet %s", brandColor, modes[i])
 			}
 			for _, pair := range [][2]string{
 				{"accent", "ground"}, {"accent-deep", "ground"}, {"accent-deep", "accent-wash"}, {"on-accent", "accent"},

@@ -27,13 +27,13 @@ func TestTexts_areTranslated(t *testing.T) {
 		}
 	}
 	if found < 50 {
-		t.Errorf("%d texts found", found)
+		t.Errorf("found only %d strings", found)
 	}
 	for _, table := range []map[string]string{labels, valueLabels, {"": "yes", "-": "no"}} {
 		for _, text := range table {
 			for _, l := range pages.Languages()[1:] {
 				if !l.Has(text) {
-					t.Errorf("connection.go: translations/%s has no %q", l.Code, text)
+					t.Errorf("labels.go: translations/%s has no %q", l.Code, text)
 				}
 			}
 		}
@@ -48,7 +48,7 @@ func TestTranslations_keepPlaceholders(t *testing.T) {
 		for english, forms := range l.texts {
 			for name, text := range forms {
 				if got, want := values.FindAllString(text, -1), values.FindAllString(english, -1); strings.Join(got, "") != strings.Join(want, "") {
-					t.Errorf("%s: %q (%s) has the values %q, want %q", l.Code, text, name, got, want)
+					t.Errorf("%s: %q (%s) has the verbs %q, want %q", l.Code, text, name, got, want)
 				}
 				for _, value := range append(names.FindAllString(text, -1), names.FindAllString(english, -1)...) {
 					if !strings.Contains(text, value) || !strings.Contains(english, value) {
@@ -66,7 +66,7 @@ func TestTranslations_haveEnglishPluralForms(t *testing.T) {
 	for _, l := range languages[1:] {
 		for english, forms := range l.texts {
 			if forms["one"] != "" && !languages[0].Has(english) {
-				t.Errorf("translations/en does not say what one of %q is", english)
+				t.Errorf("translations/en has no singular form of %q", english)
 			}
 		}
 	}
@@ -115,19 +115,19 @@ func TestLanguage_Translate(t *testing.T) {
 		message  message.Message
 		want     string
 	}{
-		{german, message.New("%d of %d people lose access", uint32(12345), 20000), "12.345 von 20.000 Personen verlieren Zugriff"},
+		{german, message.New("%d of %d users would lose access", uint32(12345), 20000), "12.345 von 20.000 Personen verlieren Zugriff"},
 		{german, message.New("group %q is empty", `%d "x" <b>`), `Die Gruppe "%d \"x\" <b>" ist leer`},
 		{german, message.New("%v", message.Errorf("group %q is empty", "name")), `Die Gruppe "name" ist leer`},
 		{german, message.New("not translated: %d %%", 1000), "not translated: 1000 %"},
-		{german, message.New("%s must have at most %d characters", message.Field("display_name"), 300), "„Name“ darf höchstens 300 Zeichen haben"},
+		{german, message.New("%s must be at most %d characters", message.Field("display_name"), 300), "„Name“ darf höchstens 300 Zeichen haben"},
 		{german, message.Text(`there is no webhook "x"`), `Webhook "x" gibt es hier nicht`},
 		{german, message.Text(`there is no team "x"`), `Es gibt kein Team "x"`},
 		{german, message.Text("not translated: 100 %"), "not translated: 100 %"},
 		{english, message.New("%s must be in the future", message.Field("expires_at")), "“Expires on” must be in the future"},
-		{english, message.New("%s must be %d to %d", message.Field("request_rate"), -1, 1000000), "“Requests per second” must be -1 to 1,000,000"},
+		{english, message.New("%s must be between %d and %d", message.Field("request_rate"), -1, 1000000), "“Requests per second” must be -1 to 1,000,000"},
 		{english, message.New("%s must be later than %s", message.Field("until"), message.Field("since")), "“To” must be later than “From”"},
-		{english, message.New("there is no %s %q", "role", "x"), `there is no role "x"`},
-		{english, message.New("%d names collide: %s", 1, "x"), "1 name collides: x"},
+		{english, message.New("%s %q not found", "role", "x"), `there is no role "x"`},
+		{english, message.New("%d user names conflict: %s", 1, "x"), "1 name collides: x"},
 	} {
 		if got := test.language.Translate(test.message); got != test.want {
 			t.Errorf("%s: Translate(%q) = %q, want %q", test.language.Code, test.message, got, test.want)

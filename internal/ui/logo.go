@@ -22,18 +22,18 @@ const (
 
 var (
 	errNotImage = newBrandError("logo", "logo is not a PNG, JPEG or SVG file")
-	errDamaged  = newBrandError("logo", "logo is damaged or incomplete: save it again")
+	errDamaged  = newBrandError("logo", "logo is damaged or incomplete; export it again")
 )
 
 // ReadLogo detects the format of a logo from the beginning of the file and checks its size. Errors are of type
 // *BrandError.
 func ReadLogo(file string) (Logo, error) {
 	if len(file) > MaxLogo {
-		return Logo{}, newBrandError("logo", "logo is larger than %d KiB", MaxLogo>>10)
+		return Logo{}, newBrandError("logo", "the logo must be at most %d KiB", MaxLogo>>10)
 	}
 	if size, format, err := image.DecodeConfig(strings.NewReader(file)); err == nil && (format == "png" || format == "jpeg") {
 		if max(size.Width, size.Height) > maxLogoSide {
-			return Logo{}, newBrandError("logo", "logo is wider or higher than %d pixels", maxLogoSide)
+			return Logo{}, newBrandError("logo", "logo is wider or taller than %d pixels", maxLogoSide)
 		}
 		return Logo{Asset{"image/" + format, []byte(file)}, "logo." + format, size.Width, size.Height}, nil
 	}

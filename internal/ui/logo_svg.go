@@ -19,12 +19,12 @@ const (
 )
 
 var (
-	errScript   = newBrandError("logo", "logo contains a script: save it as a plain SVG, or as a PNG")
-	errExternal = newBrandError("logo", "logo refers to another file or address: save it with its pictures embedded, and without links")
+	errScript   = newBrandError("logo", "logo contains a script; save it as a plain SVG or a PNG")
+	errExternal = newBrandError("logo", "logo refers to another file or URL; save it with embedded images and without links")
 )
 
 func newUnsupportedError(name string) error {
-	return newBrandError("logo", "logo contains %q, which is not supported: save it as a plain SVG, or as a PNG", name)
+	return newBrandError("logo", "logo contains %q, which is not supported; save it as a plain SVG or a PNG", name)
 }
 
 // svgElements lists the allowed elements of the SVG namespace. The last two lines have elements from draft
@@ -131,7 +131,7 @@ func (n *svgNode) check(inMetadata bool) error {
 	name, space := n.XMLName.Local, n.XMLName.Space
 	switch {
 	case name == "svg" && space != svgNamespace:
-		return newBrandError("logo", "logo needs xmlns=%q in its svg element", svgNamespace)
+		return newBrandError("logo", "logo must have xmlns=%q in its svg element", svgNamespace)
 	case name == "script":
 		return errScript
 	case name == "foreignObject" && n.isFigmaEffect():

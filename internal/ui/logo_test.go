@@ -80,7 +80,7 @@ func TestCheckLogo_allocatesLittleMemory(t *testing.T) {
 	err := CheckLogo(file)
 	runtime.ReadMemStats(&after)
 	if allocated := after.TotalAlloc - before.TotalAlloc; err != nil || allocated > 4<<20 {
-		t.Errorf("%v; %d bytes were allocated for a file of %d", err, allocated, len(file))
+		t.Errorf("%v; allocated %d bytes for a file of %d bytes", err, allocated, len(file))
 	}
 }
 
@@ -96,7 +96,7 @@ func logoTestCases(t testing.TB) map[string]struct{ file, refusal string } {
 		"byte order mark":       {"\ufeff<?xml version=\"1.0\"?>\r\n" + newSVG(""), ""},
 		"Latin-1":               {"<?xml version=\"1.0\" encoding=\"iso-8859-1\"?>" + newSVG("<title>M\xfcller</title>"), ""},
 		"Illustrator":           {`<!DOCTYPE svg [<!ENTITY ns_svg "http://www.w3.org/2000/svg">]><svg xmlns="&ns_svg;"><style>.a{fill:red}</style></svg>`, ""},
-		"its own parts":         {newSVG(`<use xlink:href="#a"/><image href="data:image/png;base64,AAAA"/>`), ""},
+		"internal references":   {newSVG(`<use xlink:href="#a"/><image href="data:image/png;base64,AAAA"/>`), ""},
 		"Inkscape":              {inkscapeLogo, ""},
 		"Illustrator, editable": {illustratorLogo, ""},
 		"Figma":                 {figmaLogo, ""},
@@ -105,10 +105,10 @@ func logoTestCases(t testing.TB) map[string]struct{ file, refusal string } {
 		"split import":          {newSVG(`<style>@im<![CDATA[port]]><!-- --> "a.css";</style>`), "another file"},
 		"escaped import":        {newSVG(`<style>@\49 mp\ort "a.css";</style>`), "another file"},
 		"escape before CRLF":    {newSVG(`<style>@\69&#13;&#10;mport "a.css";</style>`), "another file"},
-		"url in a sheet":        {newSVG(`<style>a{fill:url(#a);mask:URL( 'http://acme.example/a' )}</style>`), "another file"},
+		"url in a style sheet":  {newSVG(`<style>a{fill:url(#a);mask:URL( 'http://acme.example/a' )}</style>`), "another file"},
 		"url in an attribute":   {newSVG(`<path fill="url(http://acme.example/a#b)"/>`), "another file"},
 		"image set":             {newSVG(`<g style="mask:image-set('a.png' 1x)"/>`), "another file"},
-		"linked sheet":          {`<?xml-stylesheet href="a.css"?>` + newSVG(""), "another file"},
+		"linked style sheet":    {`<?xml-stylesheet href="a.css"?>` + newSVG(""), "another file"},
 		"animated link":         {newSVG(`<image><set attributeName="href" to="a.png"/></image>`), "another file"},
 		"animated xlink":        {newSVG(`<a><animate attributeName="xlink:href" values="a"/></a>`), "another file"},
 		"animated handler":      {newSVG(`<set attributeName="onclick" to="run()"/>`), "script"},
@@ -125,16 +125,16 @@ func logoTestCases(t testing.TB) map[string]struct{ file, refusal string } {
 		"PNG with a wrong byte": {strings.Replace(newPNG(t, 8), "IDATx", "IDATy", 1), "damaged"},
 		"PNG with too few rows": {new16BitPNG(8, 7), "damaged"},
 		"half a PNG":            {newPNG(t, 8)[:40], "damaged"},
-		"half a drawing":        {newSVG("<g/>")[:90], "damaged"},
+		"half an SVG":           {newSVG("<g/>")[:90], "damaged"},
 		"from a web page":       {`<svg viewBox="0 0 1 1"/>`, "xmlns"},
 		"script":                {newSVG("<script>run()</script>"), "script"},
 		"handler":               {newSVG(`<g onload="run()"/>`), "script"},
-		"linked picture":        {newSVG(`<image xlink:href="logo.png"/>`), "another file"},
+		"linked image":          {newSVG(`<image xlink:href="logo.png"/>`), "another file"},
 		"link":                  {newSVG(`<a href="https://acme.example/"/>`), "another file"},
 		"GIF":                   {"GIF89a", "not a PNG"},
-		"a page, not logo":      {"<html>" + newSVG("") + "</html>", "not a PNG"},
-		"heavy":                 {newPNG(t, 8) + strings.Repeat("\x00", MaxLogo), "256 KiB"},
-		"wide":                  {newPNG(t, maxLogoSide+1), "pixels"},
+		"HTML page":             {"<html>" + newSVG("") + "</html>", "not a PNG"},
+		"too large":             {newPNG(t, 8) + strings.Repeat("\x00", MaxLogo), "256 KiB"},
+		"too wide":              {newPNG(t, maxLogoSide+1), "pixels"},
 	}
 }
 

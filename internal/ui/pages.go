@@ -152,7 +152,7 @@ func (a *assets) add(name string, body []byte) string {
 func (p *Pages) assetURL(name string) (string, error) {
 	address, ok := p.assets.urls[name]
 	if !ok {
-		return "", fmt.Errorf("there is no asset %q", name)
+		return "", fmt.Errorf("asset %q not found", name)
 	}
 	return address, nil
 }
@@ -168,7 +168,7 @@ func (p *Pages) Render(w io.Writer, l *Language, page Page) error {
 	file := page.template()
 	tmpl := p.byFile[l]()[file]
 	if tmpl == nil {
-		return fmt.Errorf("there is no page %q", file)
+		return fmt.Errorf("page template %q not found", file)
 	}
 	var body bytes.Buffer
 	if console, ok := page.(Console); ok {
@@ -190,7 +190,7 @@ func (p *Pages) Forms(l *Language, page Console) (all []*Form, err error) {
 	var body bytes.Buffer
 	tmpl := p.byFile[l]()[page.template()]
 	if tmpl == nil {
-		return nil, fmt.Errorf("there is no page %q", page.File)
+		return nil, fmt.Errorf("page template %q not found", page.File)
 	}
 	if err := tmpl.ExecuteTemplate(&body, "content", page); err != nil {
 		return nil, fmt.Errorf("read %s: %w", page.File, err)

@@ -27,22 +27,22 @@ func samplePages() map[string]Page {
 			Frame: frame, Sessions: []Session{{ID: evil, Browser: evil, Address: evil}, {Current: true}}, Notice: evil, Keys: true, Sent: true,
 			Phone: &Phone{Number: evil, Own: evil, MayChange: true},
 		},
-		"another account": Message{Frame: frame, Another: evil, Login: true, ReturnTo: evil, Back: evil},
-		"sign out":        SignOut{Frame: frame, Name: evil},
-		"message":         Message{Frame: frame, Tone: ToneTrouble, Heading: evil, Text: evil, Advice: evil, Reference: evil, Retry: evil, Action: evil},
-		"typed":           Message{Frame: frame, Action: evil, Link: "/login", Typed: url.Values{evil: {evil}, "client_secret": {evil}}},
-		"calm":            Message{Frame: frame, Tone: ToneCalm, Heading: evil, Text: evil, Action: evil, Link: "/login"},
-		"leave":           LeaveApplication{Frame: frame, Name: evil, Application: evil, Action: evil, Hidden: []Field{{evil, evil}}},
-		"who":             ChooseAccount{Frame: frame, Application: evil, Expected: evil, Person: evil, Own: evil, Switch: evil, Stay: evil, Back: evil},
-		"who, of another": ChooseAccount{Frame: frame, Application: evil, Organization: evil, Person: evil, Own: evil, Switch: evil, Back: evil},
-		"connect":         Connect{Frame: frame, Client: evil, Organization: evil, Host: evil, Hidden: []Field{{evil, evil}}, Notice: evil},
-		"bare":            Login{},
+		"another account":         Message{Frame: frame, Another: evil, Login: true, ReturnTo: evil, Back: evil},
+		"sign out":                SignOut{Frame: frame, Name: evil},
+		"message":                 Message{Frame: frame, Tone: ToneTrouble, Heading: evil, Text: evil, Advice: evil, Reference: evil, Retry: evil, Action: evil},
+		"typed":                   Message{Frame: frame, Action: evil, Link: "/login", Typed: url.Values{evil: {evil}, "client_secret": {evil}}},
+		"calm":                    Message{Frame: frame, Tone: ToneCalm, Heading: evil, Text: evil, Action: evil, Link: "/login"},
+		"leave":                   LeaveApplication{Frame: frame, Name: evil, Application: evil, Action: evil, Hidden: []Field{{evil, evil}}},
+		"who":                     ChooseAccount{Frame: frame, Application: evil, Expected: evil, Person: evil, Own: evil, Switch: evil, Stay: evil, Back: evil},
+		"who, other organization": ChooseAccount{Frame: frame, Application: evil, Organization: evil, Person: evil, Own: evil, Switch: evil, Back: evil},
+		"connect":                 Connect{Frame: frame, Client: evil, Organization: evil, Host: evil, Hidden: []Field{{evil, evil}}, Notice: evil},
+		"bare":                    Login{},
 
 		"local":                   LocalSignIn{Frame: frame, Action: "/login/local", Options: evil, Organization: evil, ReturnTo: evil, Notice: evil},
 		"emergency":               LocalSignIn{Frame: frame, Action: "/login/emergency", Emergency: true, ReturnTo: evil, Notice: evil},
 		"code":                    MailedCode{Frame: frame, Action: evil, Back: evil, Notice: evil},
 		"address code":            MailedCode{Frame: frame, Action: evil, Back: evil, Notice: evil, Address: true},
-		"take back":               RevertEmailChange{Frame: frame, Organization: evil, Before: evil, Present: evil, Action: evil},
+		"revert email change":     RevertEmailChange{Frame: frame, Organization: evil, Before: evil, Present: evil, Action: evil},
 		"set up":                  SetUp{Frame: frame, Action: "/login/setup/x", Organization: evil, Email: evil, Options: evil, Passkeys: 2, Codes: true, Notice: evil},
 		"set up without passkeys": SetUp{Frame: frame, Organization: evil, Email: evil, Codes: true},
 		"codes":                   RecoveryCodes{Frame: frame, Passkey: evil, Email: evil, Codes: []string{evil}, Where: evil, Next: evil, Link: "/", Action: evil},
@@ -86,7 +86,7 @@ func TestRender(t *testing.T) {
 			}
 			for _, link := range links {
 				if a, ok := pages.Asset(path.Base(link[1])); !ok || len(a.Body) == 0 || a.ContentType == "" {
-					t.Errorf("asset %s is not there", link[1])
+					t.Errorf("asset %s is missing", link[1])
 				}
 			}
 		})
@@ -107,7 +107,7 @@ func TestRecoveryCodes_downloadAsDataURL(t *testing.T) {
 	}
 	text, err := url.PathUnescape(html.UnescapeString(file[1]))
 	if want := "o\"#%@acme.example\nhttps://eu.example/login/emergency\n\nAAAA-BBBB\nCCCC-DDDD\n"; err != nil || text != want {
-		t.Errorf("the file has %q, %v", text, err)
+		t.Errorf("file content = %q, %v", text, err)
 	}
 }
 
@@ -135,7 +135,7 @@ func TestAsset_isServedOnlyByHashedName(t *testing.T) {
 	}
 	for _, name := range []string{"style.css", "", "..", "../pages.go"} {
 		if _, ok := pages.Asset(name); ok {
-			t.Errorf("asset %q is there", name)
+			t.Errorf("asset %q exists, want none", name)
 		}
 	}
 	if got, _ := pages.Asset(path.Base(pages.assets.urls["style.css"])); got.ContentType != "text/css; charset=utf-8" {

@@ -120,7 +120,7 @@ var inboxPage = template.Must(template.New("inbox").Parse(`<!doctype html><meta 
 iframe{width:100%;height:36rem;border:1px solid #8888}h2{margin:3rem 0 0}</style>
 <h1>Mail sink</h1>{{range $i, $letter := .}}<h2>{{.Subject}}</h2><p>to {{range .To}}{{.}} {{end}}</p>
 {{if .HTML}}<iframe title="HTML" src="/html/{{$i}}"></iframe><details><summary>Text</summary><pre>{{.Body}}</pre></details>{{else}}<pre>{{.Body}}</pre>{{end}}
-{{else}}<p>No mail yet.</p>{{end}}`))
+{{else}}<p>No emails yet.</p>{{end}}`))
 
 // NewSession implements smtp.Backend.
 func (s *Sink) NewSession(*smtp.Conn) (smtp.Session, error) {
@@ -200,7 +200,7 @@ func (s *session) Rcpt(to string, _ *smtp.RcptOptions) error {
 
 // Data implements smtp.Session.
 func (s *session) Data(r io.Reader) error {
-	unreadable := &smtp.SMTPError{Code: 554, Message: "the message cannot be read"}
+	unreadable := &smtp.SMTPError{Code: 554, Message: "invalid message"}
 	message, err := mail.ReadMessage(r)
 	if err != nil {
 		return unreadable

@@ -83,14 +83,14 @@ func (s *Service) authorize(ctx context.Context, session string, values url.Valu
 // returns err, to be shown to the user.
 func (s *Service) unavailableError(q *request, err error) error {
 	if q.Silent {
-		return s.redirectError(q, authserver.NewError(authserver.CodeUnavailable, "try again in a moment; nobody was signed out"))
+		return s.redirectError(q, authserver.NewError(authserver.CodeUnavailable, "the service is temporarily unavailable and no session was ended; try again shortly"))
 	}
 	return err
 }
 
 // ErrRequest means that a pending authorization request cannot be decrypted. The user must start again at the
 // application.
-var ErrRequest = authserver.NewError(authserver.CodeInvalidRequest, "the address that brought you here is incomplete, or very old")
+var ErrRequest = authserver.NewError(authserver.CodeInvalidRequest, "this sign-in link is incomplete or too old")
 
 // Resume continues a pending authorization request after the user has signed in. After RequestLifetime the application
 // has probably forgotten the request, so the user is sent to its initiate_login_uri instead, if it has one. Resume
@@ -127,7 +127,7 @@ func (s *Service) resume(ctx context.Context, session, sealed string) (Authorize
 func (s *Service) Abandon(ctx context.Context, sealed string) error {
 	q, err := s.loadRequest(ctx, sealed)
 	if err == nil {
-		err = s.redirectError(q, authserver.NewError(authserver.CodeAccessDenied, "the person went back without signing in"))
+		err = s.redirectError(q, authserver.NewError(authserver.CodeAccessDenied, "the user canceled the sign-in"))
 	}
 	s.countAuthorization("abandon", AuthorizeResult{}, err)
 	return err
@@ -221,7 +221,7 @@ func (s *Service) reauthenticate(q *request, session *directory.Session, target 
 		q.ForceLogin, q.Seq = true, session.Seq
 	case q.isNewSession(session):
 		return AuthorizeResult{}, s.redirectError(q, authserver.NewError(authserver.CodeLoginRequired,
-			"the person who signed in was not asked to authenticate again, or is not the one that was meant"))
+			"the user was not reauthenticated, or is not the requested user"))
 	}
 	return s.requireSignIn(q, target)
 }
@@ -230,7 +230,7 @@ func (s *Service) reauthenticate(q *request, session *directory.Session, target 
 // prompt=none.
 func (s *Service) requireSignIn(q *request, target SignInTarget) (AuthorizeResult, error) {
 	if q.Silent {
-		return AuthorizeResult{}, s.redirectError(q, authserver.NewError(authserver.CodeLoginRequired, "nobody is signed in in this browser, or not recently enough"))
+		return AuthorizeResult{}, s.redirectError(q, authserver.NewError(authserver.CodeLoginRequired, "the user is not signed in, or did not sign in recently enough"))
 	}
 	sealed, err := s.sealRequest(q)
 	return AuthorizeResult{Request: sealed, Target: target}, err
@@ -243,7 +243,7 @@ func (s *Service) sealRequest(q *request) (string, error) {
 		return "", err
 	}
 	if len(sealed) > maxPendingSize {
-		return "", s.redirectError(q, authserver.NewError(authserver.CodeInvalidRequest, "the request is too large: shorten state"))
+		return "", s.redirectError(q, authserver.NewError(authserver.CodeInvalidRequest, "the request is too large; use a shorter state parameter"))
 	}
 	return sealed, nil
 }

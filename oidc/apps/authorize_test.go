@@ -29,7 +29,7 @@ func wantOAuthError(t *testing.T, err error, code authserver.Code, redirected bo
 	if redirected {
 		query := parseQuery(t, authErr.Redirect)
 		if query.Get("error") != string(code) || query.Get("iss") != issuer || query.Has("code") {
-			t.Errorf("the application is told %s", authErr.Redirect)
+			t.Errorf("unexpected error redirect %s", authErr.Redirect)
 		}
 	}
 	return authErr
@@ -44,7 +44,7 @@ func TestAuthorize(t *testing.T) {
 		t.Fatalf("%+v, %v", next, err)
 	}
 	if query := parseQuery(t, next.Location); query.Get("state") != "a state & more" || query.Get("iss") != issuer || query.Get("tenant") != "1" {
-		t.Errorf("answer %s", next.Location)
+		t.Errorf("unexpected authorization response %s", next.Location)
 	}
 }
 
@@ -81,30 +81,30 @@ func TestAuthorize_redirectsErrorsToApplication(t *testing.T) {
 		code  authserver.Code
 		pairs []string
 	}{
-		"no PKCE":                {authserver.CodeInvalidRequest, []string{"code_challenge", "", "code_challenge_method", ""}},
-		"no challenge":           {authserver.CodeInvalidRequest, []string{"code_challenge", ""}},
-		"no method":              {authserver.CodeInvalidRequest, []string{"code_challenge_method", ""}},
-		"plain":                  {authserver.CodeInvalidRequest, []string{"code_challenge", verifier, "code_challenge_method", "plain"}},
-		"challenge too short":    {authserver.CodeInvalidRequest, []string{"code_challenge", s256[:42]}},
-		"challenge not base64":   {authserver.CodeInvalidRequest, []string{"code_challenge", strings.Repeat("=", 43)}},
-		"implicit":               {authserver.CodeUnsupportedResponse, []string{"response_type", "id_token"}},
-		"hybrid":                 {authserver.CodeUnsupportedResponse, []string{"response_type", "code id_token"}},
-		"no type":                {authserver.CodeUnsupportedResponse, []string{"response_type", ""}},
-		"fragment":               {authserver.CodeInvalidRequest, []string{"response_mode", "fragment"}},
-		"form_post":              {authserver.CodeInvalidRequest, []string{"response_mode", "form_post"}},
-		"no openid":              {authserver.CodeInvalidScope, []string{"scope", "profile email"}},
-		"no scope":               {authserver.CodeInvalidScope, []string{"scope", ""}},
-		"prompt none and login":  {authserver.CodeInvalidRequest, []string{"prompt", "none login"}},
-		"unknown prompt":         {authserver.CodeInvalidRequest, []string{"prompt", "create"}},
-		"max_age":                {authserver.CodeInvalidRequest, []string{"max_age", "-1"}},
-		"max_age overflows":      {authserver.CodeInvalidRequest, []string{"max_age", "99999999999999999999"}},
-		"request object":         {authserver.CodeNoRequestObject, []string{"request", "eyJ"}},
-		"request_uri":            {authserver.CodeNoRequestURI, []string{"request_uri", "https://evil.example"}},
-		"state too long":         {authserver.CodeInvalidRequest, []string{"state", strings.Repeat("s", 2001)}},
-		"nonce too long":         {authserver.CodeInvalidRequest, []string{"nonce", strings.Repeat("n", 301)}},
-		"foreign hint":           {authserver.CodeInvalidRequest, []string{"id_token_hint", "a.b.c"}},
-		"huge hint":              {authserver.CodeInvalidRequest, []string{"id_token_hint", strings.Repeat("h", 1<<20)}},
-		"hint for somebody else": {authserver.CodeLoginRequired, []string{"prompt", "none", "id_token_hint", h.obtainTokens(h.signIn(addOtherUser(h), time.Time{})).ID.Reveal()}},
+		"no PKCE":               {authserver.CodeInvalidRequest, []string{"code_challenge", "", "code_challenge_method", ""}},
+		"no challenge":          {authserver.CodeInvalidRequest, []string{"code_challenge", ""}},
+		"no method":             {authserver.CodeInvalidRequest, []string{"code_challenge_method", ""}},
+		"plain":                 {authserver.CodeInvalidRequest, []string{"code_challenge", verifier, "code_challenge_method", "plain"}},
+		"challenge too short":   {authserver.CodeInvalidRequest, []string{"code_challenge", s256[:42]}},
+		"challenge not base64":  {authserver.CodeInvalidRequest, []string{"code_challenge", strings.Repeat("=", 43)}},
+		"implicit":              {authserver.CodeUnsupportedResponse, []string{"response_type", "id_token"}},
+		"hybrid":                {authserver.CodeUnsupportedResponse, []string{"response_type", "code id_token"}},
+		"no type":               {authserver.CodeUnsupportedResponse, []string{"response_type", ""}},
+		"fragment":              {authserver.CodeInvalidRequest, []string{"response_mode", "fragment"}},
+		"form_post":             {authserver.CodeInvalidRequest, []string{"response_mode", "form_post"}},
+		"no openid":             {authserver.CodeInvalidScope, []string{"scope", "profile email"}},
+		"no scope":              {authserver.CodeInvalidScope, []string{"scope", ""}},
+		"prompt none and login": {authserver.CodeInvalidRequest, []string{"prompt", "none login"}},
+		"unknown prompt":        {authserver.CodeInvalidRequest, []string{"prompt", "create"}},
+		"max_age":               {authserver.CodeInvalidRequest, []string{"max_age", "-1"}},
+		"max_age overflows":     {authserver.CodeInvalidRequest, []string{"max_age", "99999999999999999999"}},
+		"request object":        {authserver.CodeNoRequestObject, []string{"request", "eyJ"}},
+		"request_uri":           {authserver.CodeNoRequestURI, []string{"request_uri", "https://evil.example"}},
+		"state too long":        {authserver.CodeInvalidRequest, []string{"state", strings.Repeat("s", 2001)}},
+		"nonce too long":        {authserver.CodeInvalidRequest, []string{"nonce", strings.Repeat("n", 301)}},
+		"foreign hint":          {authserver.CodeInvalidRequest, []string{"id_token_hint", "a.b.c"}},
+		"huge hint":             {authserver.CodeInvalidRequest, []string{"id_token_hint", strings.Repeat("h", 1<<20)}},
+		"hint for another user": {authserver.CodeLoginRequired, []string{"prompt", "none", "id_token_hint", h.obtainTokens(h.signIn(addOtherUser(h), time.Time{})).ID.Reveal()}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := h.Authorize(t.Context(), cookie, authorizeParams(test.pairs...))
@@ -131,11 +131,11 @@ func TestAuthorize_resumesAfterSignIn(t *testing.T) {
 		t.Fatalf("%+v, %v", next, err)
 	}
 	if len(next.Request) > 4096-300 || strings.Contains(next.Request, "billing") {
-		t.Errorf("%d bytes to keep: %s", len(next.Request), next.Request)
+		t.Errorf("the sealed request is too long or not encrypted (%d bytes): %s", len(next.Request), next.Request)
 	}
 	resumed, err := h.Resume(t.Context(), "nobody", next.Request)
 	if err != nil || resumed.Location != "" {
-		t.Errorf("nobody signed in: %+v, %v", resumed, err)
+		t.Errorf("resume without a session: %+v, %v", resumed, err)
 	}
 	done, err := h.newNode(h.ring).Resume(t.Context(), h.signIn(rosa, time.Time{}), next.Request) // on another node
 	if err != nil || parseQuery(t, done.Location).Get("state") != long || parseQuery(t, done.Location).Get("code") == "" {
@@ -145,7 +145,7 @@ func TestAuthorize_resumesAfterSignIn(t *testing.T) {
 	cookie := h.signIn(rosa, time.Time{})
 	for name, sealed := range map[string]string{
 		"empty": "", "garbage": "garbage", "changed": next.Request[:len(next.Request)-8] + "AAAAAAAA", "a code": h.mustAuthorize(cookie),
-		"of another region": sealRequestWithOtherKey(t), "huge": strings.Repeat("A", 1<<20),
+		"from another region": sealRequestWithOtherKey(t), "huge": strings.Repeat("A", 1<<20),
 	} {
 		if _, err := h.Resume(t.Context(), cookie, sealed); !errors.Is(err, apps.ErrRequest) {
 			t.Errorf("%s: %v", name, err)
@@ -207,7 +207,7 @@ func TestAuthorize_enforcesReauthentication(t *testing.T) {
 				t.Fatalf("%+v, %v", next, err)
 			}
 			if got := h.requirementsOf(next.Request); got != test.want {
-				t.Errorf("the sign-in has to be %+v", got)
+				t.Errorf("unexpected sign-in requirements %+v", got)
 			}
 			if resumed, err := h.Resume(t.Context(), old, next.Request); err != nil || resumed.Location != "" {
 				t.Errorf("with the old session: %+v, %v", resumed, err)
@@ -284,7 +284,7 @@ func TestAbandon(t *testing.T) {
 		t.Errorf("garbage: %v", err)
 	}
 	if got := h.requirementsOf("garbage"); got != (apps.AuthRequirements{}) {
-		t.Errorf("garbage demands %+v", got)
+		t.Errorf("an invalid request has requirements %+v", got)
 	}
 	h.Advance(12 * time.Hour) // the sign-in page was open overnight
 	wantOAuthError(t, h.Abandon(t.Context(), next.Request), authserver.CodeAccessDenied, true)
@@ -340,7 +340,7 @@ func FuzzAuthorize(f *testing.F) {
 			t.Errorf("sent to %s", authErr.Redirect)
 		}
 		if strings.ContainsAny(authErr.Redirect, "\r\n \"<>") {
-			t.Errorf("not an address: %q", authErr.Redirect)
+			t.Errorf("invalid redirect URL %q", authErr.Redirect)
 		}
 	})
 }

@@ -66,7 +66,7 @@ func (s *Service) DeliverLogout(ctx context.Context, message *directory.Message)
 	}
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, uri, strings.NewReader(form))
 	if err != nil {
-		return fmt.Errorf("application %s: its back-channel address is no address", message.Application)
+		return fmt.Errorf("application %s: invalid back-channel logout URI", message.Application)
 	}
 	req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	resp, err := s.HTTP.Do(req)
@@ -79,7 +79,7 @@ func (s *Service) DeliverLogout(ctx context.Context, message *directory.Message)
 	case status/100 == 2:
 		return nil
 	case status/100 == 4 && status != http.StatusRequestTimeout && status != http.StatusTooManyRequests:
-		return directory.Errorf(directory.KindInvalid, "", "application %s answered %d to a logout", message.Application, status)
+		return directory.Errorf(directory.KindInvalid, "", "application %s responded to a logout request with status %d", message.Application, status)
 	}
-	return fmt.Errorf("application %s answered %d to a logout", message.Application, resp.StatusCode)
+	return fmt.Errorf("application %s responded to a logout request with status %d", message.Application, resp.StatusCode)
 }

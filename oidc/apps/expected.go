@@ -112,7 +112,7 @@ func (q *request) isExpectedUser(principal Principal) bool {
 func (s *Service) promptAccountChoice(q *request, view *state.View, principal Principal) (AuthorizeResult, error) {
 	if q.Silent {
 		return AuthorizeResult{}, s.redirectError(q, authserver.NewError(authserver.CodeLoginRequired,
-			"who is signed in in this browser does not match login_hint or organization"))
+			"the signed-in user does not match login_hint or organization"))
 	}
 	choice := new(AccountChoice)
 	if application, ok := view.Application(q.Application); ok {

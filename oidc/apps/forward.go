@@ -64,7 +64,7 @@ func (s *Service) Verify(ctx context.Context, session string) (identity Identity
 	}
 	o, ok := view.Organization(principal.Organization.ID)
 	if !ok {
-		return Identity{}, directory.Errorf(directory.KindUnauthenticated, "", "nobody is signed in")
+		return Identity{}, directory.Errorf(directory.KindUnauthenticated, "", "not signed in")
 	}
 	name := principal.User.DisplayName
 	if name == "" {

@@ -31,7 +31,7 @@ func TestVerify(t *testing.T) {
 		t.Errorf("name %q, %v", name, err)
 	}
 	if len(apps.Headers()) != len(got.Values()) {
-		t.Error("headers and values differ in number")
+		t.Error("Headers and Values have different lengths")
 	}
 	if root, err := h.Verify(t.Context(), h.signInLocally("root@acme.example")); err != nil || root.Role != "owner" {
 		t.Errorf("the root user: %+v, %v", root, err)
@@ -108,7 +108,7 @@ func TestIsAllowedReturnURL(t *testing.T) {
 		}
 	}
 	if start := h.StartURL(); start != "https://login.eu.example.com/auth/start" {
-		t.Errorf("signing in begins at %s", start)
+		t.Errorf("StartURL() = %s", start)
 	}
 }
 
@@ -131,7 +131,7 @@ func FuzzReturnsTo(f *testing.F) {
 			}
 		}
 		if ok {
-			t.Errorf("%q passes", address)
+			t.Errorf("%q was accepted", address)
 		}
 	})
 }

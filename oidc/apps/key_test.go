@@ -30,7 +30,7 @@ func TestToken_usesRS256WhenConfigured(t *testing.T) {
 	h := newHarness(t)
 	ec, rsa := h.FSM.View().SigningKeys(directory.KeyIDToken)[0], h.addSigningKeyFor(directory.KeyIDTokenRSA)
 	if set, err := h.KeySet(t.Context()); err != nil || len(set.Keys) != 1 {
-		t.Fatalf("keys while no application wants RS256: %s, %v", set.Keys, err)
+		t.Fatalf("key set while no application uses RS256: %s, %v", set.Keys, err)
 	}
 	cookie := h.signIn(rosa, h.Now())
 	before := h.obtainTokens(cookie).ID.Reveal()
@@ -45,7 +45,7 @@ func TestToken_usesRS256WhenConfigured(t *testing.T) {
 	}
 	for _, hint := range []string{before, after} {
 		if res, err := h.Logout(t.Context(), cookie, url.Values{"id_token_hint": {hint}}); err != nil || res.NeedsConfirmation {
-			t.Errorf("%s is no hint: %+v, %v", h.algorithmAndKeyID(hint), res, err)
+			t.Errorf("a token signed by %s was not accepted as a hint: %+v, %v", h.algorithmAndKeyID(hint), res, err)
 		}
 	}
 	if err := h.DeliverLogout(t.Context(), &directory.Message{Application: billing, Subject: "rosa", Detail: "sid"}); err != nil {
@@ -78,6 +78,6 @@ func TestMetadata_listsSupportedFeatures(t *testing.T) {
 	}
 	got, _ := json.Marshal([][]string{m.Algorithms, m.GrantTypes, m.Scopes})
 	if string(got) != `[["ES256","RS256"],["authorization_code","refresh_token"],["openid","profile","email","phone","offline_access"]]` {
-		t.Errorf("offered: %s", got)
+		t.Errorf("supported algorithms, grant types and scopes = %s", got)
 	}
 }

@@ -44,7 +44,7 @@ func TestAuthorize_enforcesPromptOnLaggingNode(t *testing.T) {
 		}
 		h.Advance(time.Second)
 		if resumed, err := node.Resume(t.Context(), h.signIn(rosa, h.Now()), next.Request); err != nil || resumed.Location == "" {
-			t.Errorf("%s: after the sign-in %+v, %v: want the application", name, resumed, err)
+			t.Errorf("%s: after the sign-in, got %+v, %v; want a redirect to the application", name, resumed, err)
 		}
 	}
 }

@@ -84,7 +84,7 @@ func (h *harness) resolve(ctx context.Context, cookie string) (apps.Principal, e
 	}
 	session, ok := view.Session(seal.HashToken(cookie))
 	if !ok || session.Expired(directory.Time(h.Now().UnixMicro())) {
-		return apps.Principal{}, directory.Errorf(directory.KindUnauthenticated, "", "nobody is signed in")
+		return apps.Principal{}, directory.Errorf(directory.KindUnauthenticated, "", "not signed in")
 	}
 	o, _ := view.Organization(session.Organization)
 	user, _ := o.UserByNumber(session.UserNumber)
@@ -216,7 +216,7 @@ func (h *harness) session(cookie string) *directory.Session {
 	h.t.Helper()
 	session, ok := h.FSM.View().Session(seal.HashToken(cookie))
 	if !ok {
-		h.t.Fatal("the session is gone")
+		h.t.Fatal("session not found")
 	}
 	return session
 }

@@ -116,7 +116,7 @@ func (s *Service) ConfirmLogout(ctx context.Context, session string, values url.
 	}
 	var target logoutTarget
 	if openJSON(s.logouts, values.Get(fieldSession), fieldSession, &target) != nil {
-		return LogoutResult{}, authserver.NewError(authserver.CodeInvalidRequest, "the form is damaged; sign out again")
+		return LogoutResult{}, authserver.NewError(authserver.CodeInvalidRequest, "the sign-out form is invalid; sign out again")
 	}
 	res.OtherSession = target.OtherSession
 	other, err := s.findLiveSession(ctx, target.Session)
@@ -158,7 +158,7 @@ func (s *Service) setPostLogoutRedirect(view *state.View, id directory.Applicati
 		return nil
 	}
 	if !known || !application.IsRegisteredURI(application.LogoutURIs, redirect) {
-		return authserver.NewError(authserver.CodeInvalidRequest, "post_logout_redirect_uri is not one of those that were registered for this application")
+		return authserver.NewError(authserver.CodeInvalidRequest, "post_logout_redirect_uri is not registered for this application")
 	}
 	target := postLogoutRedirect{Application: id, Redirect: redirect, Expires: s.fromNow(RequestLifetime)}
 	res.Parameters.Set("post_logout_redirect_uri", redirect)

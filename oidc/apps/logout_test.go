@@ -42,17 +42,17 @@ func TestLogout(t *testing.T) {
 		wantConfirmation bool
 		location         string
 	}{
-		"hint":               {cookie, url.Values{"id_token_hint": {hint}}, false, ""},
-		"hint and address":   {cookie, url.Values{"id_token_hint": {hint}, "post_logout_redirect_uri": {postLogoutURI}}, false, postLogoutURI},
-		"state":              {cookie, url.Values{"id_token_hint": {hint}, "post_logout_redirect_uri": {postLogoutURI}, "state": {"a&b"}}, false, postLogoutURI + "?state=a%26b"},
-		"state alone":        {cookie, url.Values{"id_token_hint": {hint}, "state": {"x"}}, false, ""},
-		"another session's":  {h.signIn(rosa, time.Time{}), url.Values{"id_token_hint": {hint}}, true, ""},
-		"another person's":   {cookie, url.Values{"id_token_hint": {foreign}}, true, ""},
-		"a logout token":     {cookie, url.Values{"id_token_hint": {logoutToken}}, true, ""},
-		"changed":            {cookie, url.Values{"id_token_hint": {hint[:len(hint)-4] + "AAAA"}}, true, ""},
-		"nothing":            {cookie, url.Values{}, true, ""},
-		"client and address": {cookie, url.Values{"client_id": {string(billing)}, "post_logout_redirect_uri": {postLogoutURI}}, true, postLogoutURI},
-		"nobody signed in":   {"", url.Values{"client_id": {string(billing)}, "post_logout_redirect_uri": {postLogoutURI}}, false, postLogoutURI},
+		"hint":                   {cookie, url.Values{"id_token_hint": {hint}}, false, ""},
+		"hint and address":       {cookie, url.Values{"id_token_hint": {hint}, "post_logout_redirect_uri": {postLogoutURI}}, false, postLogoutURI},
+		"state":                  {cookie, url.Values{"id_token_hint": {hint}, "post_logout_redirect_uri": {postLogoutURI}, "state": {"a&b"}}, false, postLogoutURI + "?state=a%26b"},
+		"state alone":            {cookie, url.Values{"id_token_hint": {hint}, "state": {"x"}}, false, ""},
+		"hint for other session": {h.signIn(rosa, time.Time{}), url.Values{"id_token_hint": {hint}}, true, ""},
+		"hint for other user":    {cookie, url.Values{"id_token_hint": {foreign}}, true, ""},
+		"a logout token":         {cookie, url.Values{"id_token_hint": {logoutToken}}, true, ""},
+		"changed":                {cookie, url.Values{"id_token_hint": {hint[:len(hint)-4] + "AAAA"}}, true, ""},
+		"nothing":                {cookie, url.Values{}, true, ""},
+		"client and address":     {cookie, url.Values{"client_id": {string(billing)}, "post_logout_redirect_uri": {postLogoutURI}}, true, postLogoutURI},
+		"no user signed in":      {"", url.Values{"client_id": {string(billing)}, "post_logout_redirect_uri": {postLogoutURI}}, false, postLogoutURI},
 	} {
 		t.Run(name, func(t *testing.T) {
 			res, err := h.Logout(t.Context(), test.cookie, test.values)
@@ -60,7 +60,7 @@ func TestLogout(t *testing.T) {
 				t.Errorf("%+v, %v", res, err)
 			}
 			if location := h.newNode(h.ring).ResumeLogout(t.Context(), res.SealedLocation); location != test.location || (res.SealedLocation == "") != (test.location == "") {
-				t.Errorf("by way of the identity provider to %q", location)
+				t.Errorf("redirect after the IdP logout = %q", location)
 			}
 			if !res.NeedsConfirmation {
 				return
@@ -68,19 +68,19 @@ func TestLogout(t *testing.T) {
 			// Submitting the confirmation form leads to the same location.
 			confirmed, err := h.Logout(t.Context(), "", res.Parameters)
 			if err != nil || confirmed.Location != test.location {
-				t.Errorf("after the question: %+v, %v", confirmed, err)
+				t.Errorf("after confirmation: %+v, %v", confirmed, err)
 			}
 		})
 	}
 	for name, values := range map[string]url.Values{
-		"no application":       {"post_logout_redirect_uri": {postLogoutURI}},
-		"another application":  {"post_logout_redirect_uri": {postLogoutURI}, "client_id": {"nobody"}},
-		"not registered":       {"id_token_hint": {hint}, "post_logout_redirect_uri": {postLogoutURI + "/"}},
-		"a redirect URI":       {"id_token_hint": {hint}, "post_logout_redirect_uri": {callback}},
-		"evil":                 {"id_token_hint": {hint}, "post_logout_redirect_uri": {"https://evil.example/"}},
-		"hint of another":      {"id_token_hint": {hint}, "client_id": {string(spa)}},
-		"given twice":          {"id_token_hint": {hint, hint}},
-		"changed, with an URI": {"id_token_hint": {hint[:len(hint)-4] + "AAAA"}, "post_logout_redirect_uri": {postLogoutURI}},
+		"no application":         {"post_logout_redirect_uri": {postLogoutURI}},
+		"another application":    {"post_logout_redirect_uri": {postLogoutURI}, "client_id": {"nobody"}},
+		"not registered":         {"id_token_hint": {hint}, "post_logout_redirect_uri": {postLogoutURI + "/"}},
+		"a redirect URI":         {"id_token_hint": {hint}, "post_logout_redirect_uri": {callback}},
+		"evil":                   {"id_token_hint": {hint}, "post_logout_redirect_uri": {"https://evil.example/"}},
+		"hint for other client":  {"id_token_hint": {hint}, "client_id": {string(spa)}},
+		"given twice":            {"id_token_hint": {hint, hint}},
+		"tampered hint with URI": {"id_token_hint": {hint[:len(hint)-4] + "AAAA"}, "post_logout_redirect_uri": {postLogoutURI}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := h.Logout(t.Context(), cookie, values)
@@ -108,7 +108,7 @@ func TestResumeLogout(t *testing.T) {
 	}
 	res := logout(strings.Repeat("%", 2000))
 	if location := h.ResumeLogout(t.Context(), res.SealedLocation); location != res.Location || len(res.SealedLocation) > 4096-300 {
-		t.Errorf("%d bytes lead to %q", len(res.SealedLocation), location)
+		t.Errorf("a sealed value of %d bytes redirects to %q", len(res.SealedLocation), location)
 	}
 	for name, sealed := range map[string]string{
 		"nothing": "", "garbage": "garbage", "changed": res.SealedLocation[:len(res.SealedLocation)-4] + "AAAA", "a request": sealRequestWithOtherKey(t),
@@ -119,21 +119,21 @@ func TestResumeLogout(t *testing.T) {
 	}
 	next, err := h.Authorize(t.Context(), "", authorizeParams())
 	if err != nil || h.ResumeLogout(t.Context(), next.Request) != "" {
-		t.Errorf("a request leads somewhere, %v", err)
+		t.Errorf("an authorization request was accepted as a logout redirect (error: %v)", err)
 	}
 	h.SetUnavailable(true)
 	if location := h.ResumeLogout(t.Context(), res.SealedLocation); location != "" {
-		t.Errorf("cut off, it leads to %q", location)
+		t.Errorf("partitioned node: got redirect %q, want none", location)
 	}
 	h.SetUnavailable(false)
 	h.putApplication(&command.PutApplication{ID: billing, ApplicationFields: directory.ApplicationFields{Name: "Billing", RedirectURIs: []string{callback}, LogoutURIs: []string{postLogoutURI + "/"}}})
 	if location := h.ResumeLogout(t.Context(), res.SealedLocation); location != "" {
-		t.Errorf("it is not registered any more, and leads to %q", location)
+		t.Errorf("unregistered URI: got redirect %q, want none", location)
 	}
 	h.registerApplication(billing, directory.Hash{1}, callback)
 	h.Advance(apps.RequestLifetime)
 	if location := h.ResumeLogout(t.Context(), res.SealedLocation); location != "" {
-		t.Errorf("too late, it leads to %q", location)
+		t.Errorf("expired value: got redirect %q, want none", location)
 	}
 }
 
@@ -203,7 +203,7 @@ func TestDeliverLogout_reportsFailedDeliveries(t *testing.T) {
 	h := newHarness(t)
 	message := &directory.Message{Kind: directory.MessageLogout, Organization: acme, Application: billing, Subject: "rosa", Detail: "sid"}
 	if err := h.DeliverLogout(t.Context(), message); err != nil {
-		t.Errorf("it does not want to know: %v", err)
+		t.Errorf("without a back-channel logout URI: %v", err)
 	}
 	for status, rejected := range map[int]bool{302: false, 400: true, 401: true, 404: true, 408: false, 429: false, 500: false, 503: false} {
 		address, _ := startLogoutReceiver(t, status)
@@ -216,10 +216,10 @@ func TestDeliverLogout_reportsFailedDeliveries(t *testing.T) {
 	posts() // closes the server
 	h.putApplication(&command.PutApplication{ID: billing, ApplicationFields: directory.ApplicationFields{Name: "Billing", RedirectURIs: []string{callback}, BackChannelURI: address}})
 	if err := h.DeliverLogout(t.Context(), message); err == nil {
-		t.Error("nobody listens, and it passed")
+		t.Error("delivery to a closed server succeeded")
 	}
 	h.MustApply("", &command.DeleteApplication{ID: billing})
 	if err := h.DeliverLogout(t.Context(), message); err != nil {
-		t.Errorf("it is gone: %v", err)
+		t.Errorf("after deleting the application: %v", err)
 	}
 }

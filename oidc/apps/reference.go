@@ -32,7 +32,7 @@ func (s *Service) SetReferenceID(ctx context.Context, r authserver.Request) (err
 		return err
 	}
 	if application.IsPublic() {
-		return authserver.NewError(authserver.CodeUnauthorizedClient, "only an application with a client secret may set reference ids")
+		return authserver.NewError(authserver.CodeUnauthorizedClient, "only applications with a client secret can set reference IDs")
 	}
 	t, valid := s.openAccessToken(r.Form.Get("access_token"))
 	var principal Principal
@@ -40,11 +40,11 @@ func (s *Service) SetReferenceID(ctx context.Context, r authserver.Request) (err
 		principal, _, valid = s.sessionPrincipal(view, directory.Hash(t.Session))
 	}
 	if !valid || t.Application != application.ID {
-		return authserver.NewError(authserver.CodeInvalidGrant, "access_token is not accepted: it has expired, is of another client, or its session has ended")
+		return authserver.NewError(authserver.CodeInvalidGrant, "access_token is invalid: it has expired, was issued to another client, or its session has ended")
 	}
 	reference := directory.Reference{Kind: directory.ReferenceUser, ID: string(principal.User.ID), Value: r.Form.Get("reference_id")}
 	if reference.Value == "" || !utf8.ValidString(reference.Value) {
-		return authserver.NewError(authserver.CodeInvalidRequest, "reference_id is required, in UTF-8")
+		return authserver.NewError(authserver.CodeInvalidRequest, "reference_id is required and must be valid UTF-8")
 	}
 	result, err := s.Proposer.Propose(ctx, command.Command{
 		Organization: principal.Organization.ID, Actor: "application:" + string(application.ID),

@@ -36,7 +36,7 @@ func (s *Service) refresh(ctx context.Context, view *state.View, a *directory.Ap
 		return Tokens{}, authserver.NewError(authserver.CodeInvalidGrant, "this application is not registered for refresh tokens")
 	}
 	if err := openJSON(s.refreshes, r.Form.Get("refresh_token"), string(a.ID), &t); err != nil {
-		return Tokens{}, authserver.NewError(authserver.CodeInvalidGrant, "the refresh token is not accepted: it is not one of ours, or of another client")
+		return Tokens{}, authserver.NewError(authserver.CodeInvalidGrant, "the refresh token is invalid or was issued to another client")
 	}
 	scopes, err := validateRefreshScopes(t.Scopes, r.Form.Get("scope"))
 	if err != nil {
@@ -44,7 +44,7 @@ func (s *Service) refresh(ctx context.Context, view *state.View, a *directory.Ap
 	}
 	principal, o, ok := s.sessionPrincipal(view, directory.Hash(t.Session))
 	if !ok {
-		return Tokens{}, authserver.NewError(authserver.CodeInvalidGrant, "the session of this refresh token has ended")
+		return Tokens{}, authserver.NewError(authserver.CodeInvalidGrant, "the session for this refresh token has ended")
 	}
 	params := tokenParams{scopes: scopes, issued: s.now(), seal: s.tokens.Seal}
 	if a.IsPublic() {
@@ -66,7 +66,7 @@ func (s *Service) refresh(ctx context.Context, view *state.View, a *directory.Ap
 // rotateRefreshToken consumes a refresh token and returns the time of its first use. The whole token response is
 // derived from that time, so a retried request gets an identical response from any node.
 func (s *Service) rotateRefreshToken(ctx context.Context, a *directory.Application, session *directory.Session, t refreshToken) (directory.Time, error) {
-	errRevoked := authserver.NewError(authserver.CodeInvalidGrant, "the refresh token has ended")
+	errRevoked := authserver.NewError(authserver.CodeInvalidGrant, "the refresh token is no longer valid")
 	if _, ok := session.Chain(a.ID, t.Chain); !ok {
 		return 0, errRevoked // no ledger write, however often the token is presented
 	}
@@ -75,7 +75,7 @@ func (s *Service) rotateRefreshToken(ctx context.Context, a *directory.Applicati
 	case kind == directory.KindUnauthenticated || kind == directory.KindNotFound || kind == directory.KindMoved:
 		return 0, errRevoked
 	case err == nil && result.Modified == 0:
-		return 0, authserver.NewError(authserver.CodeInvalidGrant, "the refresh token was used before; those that followed it have ended too")
+		return 0, authserver.NewError(authserver.CodeInvalidGrant, "the refresh token has already been used; all later refresh tokens have been revoked")
 	}
 	return result.Modified, err
 }
@@ -94,7 +94,7 @@ func validateRefreshScopes(granted []string, scopeParam string) ([]string, error
 		case scope == scopeOffline || slices.Contains(granted, scope):
 			scopes = append(scopes, scope)
 		default:
-			return nil, authserver.NewError(authserver.CodeInvalidScope, "the authorization request did not ask for the scope %s", scope)
+			return nil, authserver.NewError(authserver.CodeInvalidScope, "scope %s was not granted in the original authorization request", scope)
 		}
 	}
 	return scopes, nil

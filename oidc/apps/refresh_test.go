@@ -90,12 +90,12 @@ func TestRefresh_confidential(t *testing.T) {
 			t.Errorf("claims %v", claims)
 		}
 		if _, err := h.Userinfo(t.Context(), tokens.Access.Reveal()); err != nil || tokens.Expires != 120 || tokens.Refresh.Reveal() != first.Refresh.Reveal() {
-			t.Errorf("for %d s, userinfo: %v; or the refresh token is another", tokens.Expires, err)
+			t.Errorf("expires in %d s, userinfo error: %v; want 120 s, no error and an unchanged refresh token", tokens.Expires, err)
 		}
 	}
 	seq := h.FSM.View().Seq()
 	if h.mustRefresh(billing, first.Refresh); h.FSM.View().Seq() != seq {
-		t.Error("a refresh was written")
+		t.Error("the refresh wrote to the ledger")
 	}
 }
 
@@ -109,7 +109,7 @@ func TestRefresh_rotates(t *testing.T) {
 	second := h.mustRefresh(spa, first)
 	third := h.mustRefresh(spa, second.Refresh)
 	if second.Refresh.Reveal() == first.Reveal() || third.Refresh.Reveal() == second.Refresh.Reveal() {
-		t.Fatal("the token stays")
+		t.Fatal("the refresh token was not rotated")
 	}
 
 	var snapshot bytes.Buffer
@@ -119,7 +119,7 @@ func TestRefresh_rotates(t *testing.T) {
 	h.Service = h.newNode(h.ring)
 	h.Advance(59 * time.Second)
 	if retried := h.mustRefresh(spa, first); tokenStrings(retried) != tokenStrings(second) || retried.Expires != 61 {
-		t.Errorf("the repeat gets for %d s\n%q, want\n%q", retried.Expires, tokenStrings(retried), tokenStrings(second))
+		t.Errorf("retried refresh expires in %d s and returned\n%q, want\n%q", retried.Expires, tokenStrings(retried), tokenStrings(second))
 	}
 	fourth := h.mustRefresh(spa, third.Refresh)
 
@@ -127,7 +127,7 @@ func TestRefresh_rotates(t *testing.T) {
 	h.wantRefreshRejected(t, spa, first)
 	seq := h.FSM.View().Seq()
 	if h.wantRefreshRejected(t, spa, fourth.Refresh); h.FSM.View().Seq() != seq {
-		t.Error("a token that has ended causes a write")
+		t.Error("a revoked refresh token caused a ledger write")
 	}
 	h.mustRefresh(spa, otherTab)
 }
@@ -147,7 +147,7 @@ func TestRefresh_concurrent(t *testing.T) {
 	}
 	wg.Wait()
 	if slices.ContainsFunc(responses[:], func(other apps.Tokens) bool { return tokenStrings(other) != tokenStrings(responses[0]) }) {
-		t.Error("the answers differ")
+		t.Error("concurrent refreshes returned different tokens")
 	}
 	h.Advance(time.Hour)
 	h.mustRefresh(spa, responses[0].Refresh)
@@ -190,7 +190,7 @@ func TestRefresh_endsWithTheSession(t *testing.T) {
 		},
 		"deactivated":  func(h *harness, _ string) { h.deactivate(rosa) },
 		"organization": func(h *harness, _ string) { h.MustApply(acme, &command.DeleteOrganization{}) },
-		"suspended, and no longer": func(h *harness, _ string) {
+		"suspended and then resumed": func(h *harness, _ string) {
 			h.resetAcmePolicy(func(o *command.OrganizationFields) { o.Suspended = true })
 			h.resetAcmePolicy(func(*command.OrganizationFields) {})
 		},
@@ -274,7 +274,7 @@ func TestRefresh_scopes(t *testing.T) {
 		var err error
 		tokens, err = h.Token(t.Context(), codeGrantRequest(h.mustAuthorize(cookie, "scope", "openid email offline_access", "prompt", "consent")))
 		if err != nil || (tokens.Refresh.Reveal() != "") != enabled || slices.Contains(tokens.Scopes, "offline_access") != enabled {
-			t.Fatalf("chosen %t: scopes %v, %v", enabled, tokens.Scopes, err)
+			t.Fatalf("refresh tokens enabled %t: scopes %v, %v", enabled, tokens.Scopes, err)
 		}
 	}
 	fewer := h.mustRefresh(billing, tokens.Refresh, "scope", "openid unknown")
@@ -282,7 +282,7 @@ func TestRefresh_scopes(t *testing.T) {
 		t.Errorf("scopes %v, claims %v", fewer.Scopes, claims)
 	}
 	if all := h.mustRefresh(billing, fewer.Refresh); !slices.Equal(all.Scopes, tokens.Scopes) {
-		t.Errorf("afterwards the scopes are %v", all.Scopes)
+		t.Errorf("the next refresh returned scopes %v, want the original scopes", all.Scopes)
 	}
 }
 
@@ -297,6 +297,6 @@ func TestRefresh_bounded(t *testing.T) {
 	}
 	h.wantRefreshRejected(t, spa, evicted)
 	if chains := h.session(cookie).Chains; len(chains) != directory.MaxRefreshChains || len(chains[1].Used) != 16 {
-		t.Errorf("the session keeps %+v", chains)
+		t.Errorf("the session has refresh chains %+v", chains)
 	}
 }

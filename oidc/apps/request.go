@@ -55,10 +55,10 @@ type request struct {
 func validateClientRedirect(view *state.View, id directory.ApplicationID, redirect string) *authserver.Error {
 	application, ok := view.Application(id)
 	if !ok {
-		return authserver.NewError(authserver.CodeInvalidClient, "there is no application with this client_id in this region")
+		return authserver.NewError(authserver.CodeInvalidClient, "no application with this client_id exists in this region")
 	}
 	if redirect == "" || !application.IsRegisteredURI(application.RedirectURIs, redirect) {
-		return authserver.NewError(authserver.CodeInvalidRequest, "redirect_uri is not one of those that were registered for this application")
+		return authserver.NewError(authserver.CodeInvalidRequest, "redirect_uri is not registered for this application")
 	}
 	return nil
 }
@@ -74,7 +74,7 @@ func (s *Service) parseRequest(view *state.View, values url.Values) (*request, *
 	if state := values.Get("state"); len(state) <= maxState {
 		q.State = state
 	} else {
-		return q, authserver.NewError(authserver.CodeInvalidRequest, "state has more than %d characters", maxState)
+		return q, authserver.NewError(authserver.CodeInvalidRequest, "state must be at most %d characters", maxState)
 	}
 	for _, authErr := range []*authserver.Error{
 		q.validateParams(values), q.parseScopes(values.Get("scope")), q.parsePrompt(values.Get("prompt")), q.parseMaxAge(values),
@@ -86,7 +86,7 @@ func (s *Service) parseRequest(view *state.View, values url.Values) (*request, *
 	if text := values.Get("id_token_hint"); text != "" {
 		hint, ok := s.verifyIDTokenHint(view, text)
 		if !ok {
-			return q, authserver.NewError(authserver.CodeInvalidRequest, "id_token_hint is not an ID token of this issuer")
+			return q, authserver.NewError(authserver.CodeInvalidRequest, "id_token_hint must be an ID token from this issuer")
 		}
 		q.Subject = hint.Subject
 	}
@@ -104,7 +104,7 @@ func (q *request) validateParams(values url.Values) *authserver.Error {
 	case values.Has("response_mode") && values.Get("response_mode") != "query":
 		return authserver.NewError(authserver.CodeInvalidRequest, "response_mode must be query")
 	case len(q.Nonce) > maxNonce:
-		return authserver.NewError(authserver.CodeInvalidRequest, "nonce has more than %d characters", maxNonce)
+		return authserver.NewError(authserver.CodeInvalidRequest, "nonce must be at most %d characters", maxNonce)
 	}
 	// PKCE is required for every application (RFC 9700 §2.1.1). Without a method the challenge would be the verifier itself
 	// (RFC 7636 §4.3), which protects nothing.
@@ -112,7 +112,7 @@ func (q *request) validateParams(values url.Values) *authserver.Error {
 		return authserver.NewError(authserver.CodeInvalidRequest, "code_challenge with code_challenge_method S256 is required")
 	}
 	if raw, err := base64.RawURLEncoding.Strict().DecodeString(q.Challenge); err != nil || len(raw) != challengeSize {
-		return authserver.NewError(authserver.CodeInvalidRequest, "code_challenge must be a SHA-256 in base64url: 43 characters")
+		return authserver.NewError(authserver.CodeInvalidRequest, "code_challenge must be a base64url-encoded SHA-256 hash (43 characters)")
 	}
 	return nil
 }
@@ -149,7 +149,7 @@ func (q *request) parsePrompt(text string) *authserver.Error {
 		}
 	}
 	if q.Silent && len(prompts) > 1 {
-		return authserver.NewError(authserver.CodeInvalidRequest, "prompt none stands alone")
+		return authserver.NewError(authserver.CodeInvalidRequest, "prompt=none cannot be combined with other values")
 	}
 	return nil
 }

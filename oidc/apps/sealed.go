@@ -15,7 +15,7 @@ import (
 // maxSealed is the maximum size of a sealed value in bytes. It matches browsers' size limit for a cookie.
 const maxSealed = 4 << 10
 
-var errSealed = errors.New("not sealed here")
+var errSealed = errors.New("invalid sealed value")
 
 // sealer is the Seal or SealDeterministic method of a seal.Box.
 type sealer func(dst, plaintext, aad []byte) []byte

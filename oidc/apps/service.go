@@ -37,9 +37,9 @@ type Principal struct {
 func (p *Principal) denialReason() string {
 	switch {
 	case p.Session.Kind == directory.SessionBreakGlass:
-		return "an emergency session is for the settings of the connection only"
+		return "a break-glass session can only be used to manage connection settings"
 	case p.Organization.Suspended:
-		return "the organization is suspended: its owners can use the console only"
+		return "the organization is suspended; its owners can access only the console"
 	}
 	return ""
 }
@@ -87,8 +87,7 @@ func New(deps Deps) *Service {
 		codes: box("application code"), tokens: box("application access token"), refreshes: box("application refresh token"),
 		outcomes: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "domicile_app_requests_total",
-			Help: "Requests of applications and of people on their way to them, by what was asked for and outcome (ok, " +
-				"sign_in, unavailable, or the error code).",
+			Help: "Requests from applications and their users, by request type and outcome (ok, sign_in, unavailable or the error code).",
 		}, []string{"request", "outcome"}),
 	}
 	if deps.Registry != nil {

@@ -71,7 +71,7 @@ func (s *Service) Token(ctx context.Context, r authserver.Request) (tokens Token
 func (s *Service) redeemCode(ctx context.Context, view *state.View, a *directory.Application, r *authserver.Request) (Tokens, error) {
 	var c authCode
 	if err := openJSON(s.codes, r.Form.Get("code"), string(a.ID), &c); err != nil || s.now() >= c.Expires {
-		return Tokens{}, authserver.NewError(authserver.CodeInvalidGrant, "the code is not accepted: it has expired or is of another client")
+		return Tokens{}, authserver.NewError(authserver.CodeInvalidGrant, "the authorization code is invalid, has expired, or was issued to another client")
 	}
 	if authErr := verifyCodeBinding(r, &c); authErr != nil {
 		return Tokens{}, authErr
@@ -99,7 +99,7 @@ func (s *Service) redeemCode(ctx context.Context, view *state.View, a *directory
 }
 
 func sessionEndedError() *authserver.Error {
-	return authserver.NewError(authserver.CodeInvalidGrant, "the session of this code has ended")
+	return authserver.NewError(authserver.CodeInvalidGrant, "the session for this authorization code has ended")
 }
 
 // verifyCodeBinding checks that a token request comes from the client that received the code. The redirect URI must be
@@ -107,12 +107,12 @@ func sessionEndedError() *authserver.Error {
 func verifyCodeBinding(r *authserver.Request, c *authCode) *authserver.Error {
 	redirect := sha256.Sum256([]byte(r.Form.Get("redirect_uri")))
 	if subtle.ConstantTimeCompare(redirect[:], c.Redirect) != 1 {
-		return authserver.NewError(authserver.CodeInvalidGrant, "redirect_uri is not the one of the authorization request")
+		return authserver.NewError(authserver.CodeInvalidGrant, "redirect_uri does not match the authorization request")
 	}
 	verifier := sha256.Sum256([]byte(r.Form.Get("code_verifier")))
 	challenge := base64.RawURLEncoding.EncodeToString(verifier[:])
 	if subtle.ConstantTimeCompare([]byte(challenge), []byte(c.Challenge)) != 1 {
-		return authserver.NewError(authserver.CodeInvalidGrant, "code_verifier does not fit the code_challenge of the authorization request")
+		return authserver.NewError(authserver.CodeInvalidGrant, "code_verifier does not match the code_challenge of the authorization request")
 	}
 	return nil
 }
@@ -126,7 +126,7 @@ func (s *Service) joinSession(ctx context.Context, a *directory.Application, ses
 	})
 	switch directory.KindOf(err) {
 	case directory.KindReplayed:
-		return 0, authserver.NewError(authserver.CodeInvalidGrant, "the code was used before")
+		return 0, authserver.NewError(authserver.CodeInvalidGrant, "the authorization code has already been used")
 	case directory.KindUnauthenticated, directory.KindNotFound:
 		return 0, sessionEndedError()
 	}

@@ -30,7 +30,7 @@ func TestToken(t *testing.T) {
 	cookie := h.signIn(rosa, authTime)
 	tokens := h.obtainTokens(cookie)
 	if tokens.Expires != 120 || !slices.Equal(tokens.Scopes, []string{"openid", "profile", "email"}) {
-		t.Errorf("for %d s, scopes %v", tokens.Expires, tokens.Scopes)
+		t.Errorf("expires in %d s, scopes %v", tokens.Expires, tokens.Scopes)
 	}
 	typ, got := h.verifyJWT(tokens.ID.Reveal())
 	if typ != "JWT" {
@@ -39,7 +39,7 @@ func TestToken(t *testing.T) {
 	session := h.session(cookie)
 	now := float64(h.Now().Unix())
 	if issued, _ := got["iat"].(float64); issued < now-5 || issued > now || got["exp"] != issued+120 {
-		t.Errorf("from %v to %v", got["iat"], got["exp"])
+		t.Errorf("iat = %v, exp = %v", got["iat"], got["exp"])
 	}
 	delete(got, "iat")
 	delete(got, "exp")
@@ -60,7 +60,7 @@ func TestToken(t *testing.T) {
 		t.Errorf("claims\n%v, want\n%v", got, want)
 	}
 	if !slices.Equal(session.Applications, []directory.ApplicationID{billing}) {
-		t.Errorf("the session knows of %v", session.Applications)
+		t.Errorf("the session lists applications %v", session.Applications)
 	}
 }
 
@@ -79,7 +79,7 @@ func TestToken_claims(t *testing.T) {
 	bare := idToken(h.signIn(rosa, time.Time{}), "openid offline_access")
 	for _, name := range []string{"name", "preferred_username", "email", "email_verified"} {
 		if _, ok := bare[name]; ok {
-			t.Errorf("%s is told", name)
+			t.Errorf("claim %s is present without its scope", name)
 		}
 	}
 	if teams, ok := bare["teams"].([]any); !ok || len(teams) != 0 {
@@ -87,7 +87,7 @@ func TestToken_claims(t *testing.T) {
 	}
 	h.addUser("guest", "guest@gmail.example")
 	if claims := idToken(h.signIn("guest", time.Time{}), "openid email"); claims["email_verified"] != false {
-		t.Errorf("a foreign address: %v", claims)
+		t.Errorf("address outside the organization's domains: %v", claims)
 	}
 	h.MustApply(acme, &command.CreateUser{ID: "claimed", Source: directory.SourceJIT, EmailUnverified: true, UserFields: command.UserFields{
 		Active: true, UserName: "claimed", UserNameKey: "claimed", Emails: []string{"claimed@acme.example"}, Attributes: "{}",
@@ -130,7 +130,7 @@ func TestToken_phonePolicy(t *testing.T) {
 		t.Errorf("ID token %v", got)
 	}
 	if got := policy(h.signInLocally("root@acme.example")); got != nil {
-		t.Errorf("of the root user %v", got)
+		t.Errorf("phone_policy of the root user = %v, want none", got)
 	}
 }
 
@@ -175,7 +175,7 @@ func TestToken_replay(t *testing.T) {
 	}
 	wg.Wait()
 	if redeemed.Load() != 1 || rejected.Load() != 29 {
-		t.Errorf("bought %d times, refused %d times", redeemed.Load(), rejected.Load())
+		t.Errorf("redeemed %d times, rejected %d times", redeemed.Load(), rejected.Load())
 	}
 	for _, variant := range []string{code, code + "\n", code[:10] + "\r\n" + code[10:], code + "=", " " + code, code[:len(code)-1] + "_"} {
 		_, err := h.Token(t.Context(), codeGrantRequest(variant))
@@ -198,31 +198,31 @@ func TestToken_rejectsInvalidRequests(t *testing.T) {
 		authorization string
 		pairs         []string
 	}{
-		"no verifier":             {authserver.CodeInvalidGrant, "", []string{"code_verifier", ""}},
-		"other verifier":          {authserver.CodeInvalidGrant, "", []string{"code_verifier", strings.Repeat("v", 43)}},
-		"challenge as verifier":   {authserver.CodeInvalidGrant, "", []string{"code_verifier", s256}},
-		"no redirect_uri":         {authserver.CodeInvalidGrant, "", []string{"redirect_uri", ""}},
-		"other redirect_uri":      {authserver.CodeInvalidGrant, "", []string{"redirect_uri", "https://billing.example/other"}},
-		"no code":                 {authserver.CodeInvalidGrant, "", []string{"code", ""}},
-		"access token as code":    {authserver.CodeInvalidGrant, "", []string{"code", tokens.Access.Reveal()}},
-		"huge code":               {authserver.CodeInvalidGrant, "", []string{"code", strings.Repeat("A", 60_000)}},
-		"other client":            {authserver.CodeInvalidGrant, "", []string{"client_id", string(spa), "client_secret", ""}},
-		"no grant":                {authserver.CodeUnsupportedGrant, "", []string{"grant_type", ""}},
-		"password":                {authserver.CodeUnsupportedGrant, "", []string{"grant_type", "password"}},
-		"client credentials":      {authserver.CodeUnsupportedGrant, "", []string{"grant_type", "client_credentials"}},
-		"wrong secret":            {authserver.CodeInvalidClient, "", []string{"client_secret", "wrong"}},
-		"no secret":               {authserver.CodeInvalidClient, "", []string{"client_secret", ""}},
-		"no client":               {authserver.CodeInvalidClient, "", noForm},
-		"unknown client":          {authserver.CodeInvalidClient, "", []string{"client_id", "nobody"}},
-		"secret of a public one":  {authserver.CodeInvalidClient, "", []string{"client_id", string(spa)}},
-		"basic, wrong secret":     {authserver.CodeInvalidClient, basic(string(billing), "wrong"), noForm},
-		"basic, no secret":        {authserver.CodeInvalidClient, basic(string(billing), ""), noForm},
-		"basic, garbage":          {authserver.CodeInvalidClient, "Basic !", noForm},
-		"bearer":                  {authserver.CodeInvalidClient, "Bearer " + secret, noForm},
-		"both ways":               {authserver.CodeInvalidRequest, basic(string(billing), "x"), nil},
-		"two names":               {authserver.CodeInvalidRequest, basic(string(billing), "x"), []string{"client_id", string(spa), "client_secret", ""}},
-		"hash instead of secret":  {authserver.CodeInvalidClient, "", []string{"client_secret", fmt.Sprintf("%x", seal.HashToken(secret))}},
-		"secret with a NUL at it": {authserver.CodeInvalidClient, "", []string{"client_secret", secret + "\x00"}},
+		"no verifier":                          {authserver.CodeInvalidGrant, "", []string{"code_verifier", ""}},
+		"other verifier":                       {authserver.CodeInvalidGrant, "", []string{"code_verifier", strings.Repeat("v", 43)}},
+		"challenge as verifier":                {authserver.CodeInvalidGrant, "", []string{"code_verifier", s256}},
+		"no redirect_uri":                      {authserver.CodeInvalidGrant, "", []string{"redirect_uri", ""}},
+		"other redirect_uri":                   {authserver.CodeInvalidGrant, "", []string{"redirect_uri", "https://billing.example/other"}},
+		"no code":                              {authserver.CodeInvalidGrant, "", []string{"code", ""}},
+		"access token as code":                 {authserver.CodeInvalidGrant, "", []string{"code", tokens.Access.Reveal()}},
+		"huge code":                            {authserver.CodeInvalidGrant, "", []string{"code", strings.Repeat("A", 60_000)}},
+		"other client":                         {authserver.CodeInvalidGrant, "", []string{"client_id", string(spa), "client_secret", ""}},
+		"no grant":                             {authserver.CodeUnsupportedGrant, "", []string{"grant_type", ""}},
+		"password":                             {authserver.CodeUnsupportedGrant, "", []string{"grant_type", "password"}},
+		"client credentials":                   {authserver.CodeUnsupportedGrant, "", []string{"grant_type", "client_credentials"}},
+		"wrong secret":                         {authserver.CodeInvalidClient, "", []string{"client_secret", "wrong"}},
+		"no secret":                            {authserver.CodeInvalidClient, "", []string{"client_secret", ""}},
+		"no client":                            {authserver.CodeInvalidClient, "", noForm},
+		"unknown client":                       {authserver.CodeInvalidClient, "", []string{"client_id", "nobody"}},
+		"public client with a secret":          {authserver.CodeInvalidClient, "", []string{"client_id", string(spa)}},
+		"basic, wrong secret":                  {authserver.CodeInvalidClient, basic(string(billing), "wrong"), noForm},
+		"basic, no secret":                     {authserver.CodeInvalidClient, basic(string(billing), ""), noForm},
+		"basic, garbage":                       {authserver.CodeInvalidClient, "Basic !", noForm},
+		"bearer":                               {authserver.CodeInvalidClient, "Bearer " + secret, noForm},
+		"secret in both header and form":       {authserver.CodeInvalidRequest, basic(string(billing), "x"), nil},
+		"client IDs in header and form differ": {authserver.CodeInvalidRequest, basic(string(billing), "x"), []string{"client_id", string(spa), "client_secret", ""}},
+		"hash instead of secret":               {authserver.CodeInvalidClient, "", []string{"client_secret", fmt.Sprintf("%x", seal.HashToken(secret))}},
+		"secret with a trailing NUL":           {authserver.CodeInvalidClient, "", []string{"client_secret", secret + "\x00"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			request := codeGrantRequest(code, test.pairs...)
@@ -239,7 +239,7 @@ func TestToken_rejectsInvalidRequests(t *testing.T) {
 	valid := codeGrantRequest(code, noForm...)
 	valid.Authorization = basic(string(billing), "s3cret%2Fwith%2Bodd+characters") // form-encoded (RFC 6749 §2.3.1)
 	if _, err := h.Token(t.Context(), valid); err != nil {
-		t.Errorf("the right one: %v", err)
+		t.Errorf("valid token request: %v", err)
 	}
 }
 
@@ -250,7 +250,7 @@ func TestToken_public(t *testing.T) {
 	code := h.mustAuthorize(h.signIn(rosa, time.Time{}), params...)
 	request := codeGrantRequest(code, append(params, "client_secret", "")...)
 	if _, err := h.Token(t.Context(), withFormValues(request, "code_verifier", strings.Repeat("x", 43))); err == nil {
-		t.Error("without the verifier")
+		t.Error("the code was redeemed with a wrong code verifier")
 	}
 	if _, err := h.Token(t.Context(), withFormValues(request, "code_verifier", verifier)); err != nil {
 		t.Error(err)
@@ -319,7 +319,7 @@ func TestToken_sessionEndsSoon(t *testing.T) {
 	cookie := h.signIn(rosa, time.Time{})
 	h.Advance(12*time.Hour - 30*time.Second)
 	if tokens := h.obtainTokens(cookie); tokens.Expires > 30 || tokens.Expires < 20 {
-		t.Errorf("tokens for %d s", tokens.Expires)
+		t.Errorf("tokens expire in %d s, want 20 to 30", tokens.Expires)
 	}
 }
 
@@ -333,7 +333,7 @@ func TestToken_unavailable(t *testing.T) {
 	}
 	h.SetUnavailable(false)
 	if _, err := h.newNode(seal.GenerateKeyring()).Token(t.Context(), codeGrantRequest(code)); err == nil {
-		t.Error("another region's node took the code")
+		t.Error("another region's node accepted the code")
 	}
 	if _, err := h.Token(t.Context(), codeGrantRequest(code)); err != nil {
 		t.Error(err)
@@ -421,14 +421,14 @@ func TestKeySet_rotation(t *testing.T) {
 	h.Advance(30 * 24 * time.Hour)
 	second := h.addSigningKey()
 	if signer() != first || published() != 2 {
-		t.Errorf("at once: %s signs, %d published", signer(), published())
+		t.Errorf("immediately: signing key %s, %d keys published", signer(), published())
 	}
 	h.Advance(time.Hour + time.Minute)
 	if signer() != second || published() != 2 {
-		t.Errorf("after an hour: %s signs, %d published", signer(), published())
+		t.Errorf("after an hour: signing key %s, %d keys published", signer(), published())
 	}
 	h.Advance(24 * time.Hour)
 	if signer() != second || published() != 1 {
-		t.Errorf("after a day: %s signs, %d published", signer(), published())
+		t.Errorf("after a day: signing key %s, %d keys published", signer(), published())
 	}
 }

@@ -15,7 +15,7 @@ func (s *Service) Userinfo(ctx context.Context, token string) (claims Claims, er
 	defer s.countRequest("userinfo", &err)
 	t, ok := s.openAccessToken(token)
 	if !ok {
-		return Claims{}, authserver.NewError(authserver.CodeInvalidToken, "the access token is not accepted: it has expired or is not one of ours")
+		return Claims{}, authserver.NewError(authserver.CodeInvalidToken, "the access token is invalid or has expired")
 	}
 	// The session existed when the token was issued, so a miss in the local view may only mean that this node is
 	// lagging.
@@ -32,7 +32,7 @@ func (s *Service) Userinfo(ctx context.Context, token string) (claims Claims, er
 	case err != nil:
 		return Claims{}, err
 	case !ok:
-		return Claims{}, authserver.NewError(authserver.CodeInvalidToken, "the session of this access token has ended")
+		return Claims{}, authserver.NewError(authserver.CodeInvalidToken, "the session for this access token has ended")
 	}
 	return s.buildClaims(o, principal, application, t.Scopes, maxUserinfoTeams), nil
 }

@@ -162,11 +162,11 @@ func (s *Service) SendAddressChangeNotice(ctx context.Context, org directory.Org
 	}
 	o, ok := view.Organization(org)
 	if !ok {
-		return directory.Errorf(directory.KindNotFound, "", "there is no such organization")
+		return directory.Errorf(directory.KindNotFound, "", "organization not found")
 	}
 	move, ok := s.findAddressChange(o.Record(), seq)
 	if !ok {
-		return directory.Errorf(directory.KindNotFound, "", "this change of the root user's address does not count any more")
+		return directory.Errorf(directory.KindNotFound, "", "this change of the root user's address can no longer be undone")
 	}
 	token, err := s.box.SealJSON(undoLink{undoLinkFormat, org, seq}, []byte(undoLinkLabel))
 	if err != nil {
@@ -180,7 +180,7 @@ func (s *Service) SendAddressChangeNotice(ctx context.Context, org directory.Org
 func (s *Service) sendRetryable(ctx context.Context, msg mail.Message) error {
 	err := s.send(ctx, msg)
 	if err != nil && directory.KindOf(err) != directory.KindUnavailable {
-		return directory.Unavailable(time.Minute, err, "the mail server did not take the mail")
+		return directory.Unavailable(time.Minute, err, "the mail server did not accept the email")
 	}
 	return err
 }

@@ -70,10 +70,10 @@ func TestAddressChange_requiresEmailedCode(t *testing.T) {
 		input   string
 		want    Reason
 	}{
-		"another code":    {newBrowser(cookie), wrongCode(code, 0), ReasonCodeWrong},
-		"no code":         {newBrowser(cookie), "12", ReasonForm},
-		"another browser": {newBrowser(), code, ReasonChallengeMissing},
-		"a changed one":   {newBrowser(Cookie{Name: cookie.Name, Value: "x" + cookie.Value[1:]}), code, ReasonChallengeInvalid},
+		"another code":              {newBrowser(cookie), wrongCode(code, 0), ReasonCodeWrong},
+		"no code":                   {newBrowser(cookie), "12", ReasonForm},
+		"another browser":           {newBrowser(), code, ReasonChallengeMissing},
+		"tampered challenge cookie": {newBrowser(Cookie{Name: cookie.Name, Value: "x" + cookie.Value[1:]}), code, ReasonChallengeInvalid},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := h.ConfirmAddressChange(t.Context(), root, c.browser, c.input)
@@ -81,7 +81,7 @@ func TestAddressChange_requiresEmailedCode(t *testing.T) {
 		})
 	}
 	if _, err := h.CheckCode(t.Context(), newBrowser(Cookie{Name: h.cookieName(purposeCode), Value: cookie.Value}), code); err == nil {
-		t.Error("the code signs in")
+		t.Error("the confirmation code was accepted as a sign-in code")
 	}
 	if change, err := h.ConfirmAddressChange(t.Context(), root, newBrowser(cookie), code); err != nil || change.Email != sharedAddress {
 		t.Fatalf("%+v, %v", change, err)
@@ -119,7 +119,7 @@ func TestAddressChange_requiresFreshRootSessionAndFreeAddress(t *testing.T) {
 		h.wantRefusal(err, want)
 	}
 	if emails := h.takeEmails(); len(emails) != 0 {
-		t.Errorf("letters %v", emails)
+		t.Errorf("unexpected emails: %v", emails)
 	}
 	h.Advance(maxSignInAge)
 	_, err = h.RequestAddressChange(t.Context(), root, sharedAddress)
@@ -142,7 +142,7 @@ func TestAddressChange_bounded(t *testing.T) {
 	h.wantRefusal(err, ReasonTooManyEmails)
 	emails := h.takeEmails()
 	if len(emails) != maxEmailsPerNetwork {
-		t.Fatalf("%d letters", len(emails))
+		t.Fatalf("got %d emails", len(emails))
 	}
 	code := emailCodePattern.FindStringSubmatch(emails[len(emails)-1].String())[1]
 	for i := range maxAttempts {
@@ -176,7 +176,7 @@ func TestAddressChange_concurrentConfirmations(t *testing.T) {
 	}
 	wg.Wait()
 	if succeeded.Load() != 1 || len(h.addressChangeSeqs()) != 1 {
-		t.Errorf("%d clicks counted, changes %v", succeeded.Load(), h.addressChangeSeqs())
+		t.Errorf("%d confirmations succeeded, changes %v", succeeded.Load(), h.addressChangeSeqs())
 	}
 }
 
@@ -193,7 +193,7 @@ func TestUndoAddressChange(t *testing.T) {
 		}
 		emails := h.takeEmails()
 		if len(emails) != 1 || emails[0].To != rootAddress || !strings.Contains(emails[0].String(), "changed its address: "+sharedAddress) {
-			t.Fatalf("letters %v", emails)
+			t.Fatalf("unexpected emails: %v", emails)
 		}
 		_, token, _ := strings.Cut(emails[0].String(), origin+UndoAddressPath)
 		token, _, _ = strings.Cut(token, "\n")
@@ -201,7 +201,7 @@ func TestUndoAddressChange(t *testing.T) {
 	}
 	token, second := link(), link() // an email may be sent twice
 	for name, bad := range map[string]string{
-		"none": "", "cut": token[:20], "too long": strings.Repeat("x", 1<<20), "a set-up link": h.enrollmentToken(sharedAddress),
+		"none": "", "cut": token[:20], "too long": strings.Repeat("x", 1<<20), "an enrollment link": h.enrollmentToken(sharedAddress),
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := h.UndoAddressChange(t.Context(), bad)
@@ -224,7 +224,7 @@ func TestUndoAddressChange(t *testing.T) {
 	_, err = h.CheckPasskey(t.Context(), browser, response)
 	h.wantRefusal(err, ReasonPasskeyUnknown)
 	if err := h.SendAddressChangeNotice(t.Context(), acme, seq); directory.KindOf(err) != directory.KindNotFound {
-		t.Errorf("told of what is taken back: %v", err)
+		t.Errorf("notice for an undone change: got %v, want a not-found error", err)
 	}
 
 	root, _ = h.signInAsRoot()

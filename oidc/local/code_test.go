@@ -34,7 +34,7 @@ func TestRecovery_root(t *testing.T) {
 		t.Fatal(err)
 	}
 	if emails := h.takeEmails(); len(emails) != 0 {
-		t.Errorf("letters %v", emails)
+		t.Errorf("unexpected emails: %v", emails)
 	}
 	_, err = h.CheckCode(t.Context(), newBrowser(cookie), code)
 	h.wantRefusal(err, ReasonCodeWrong)
@@ -100,7 +100,7 @@ func TestFirstStep_failureLooksLikeSuccess(t *testing.T) {
 		"wrong code": func() (Cookie, error) {
 			return h.CheckRecovery(t.Context(), RecoveryRequest{Email: rootAddress, Code: strings.Repeat("A", 20)})
 		},
-		"another's code": func() (Cookie, error) {
+		"recovery code of another account": func() (Cookie, error) {
 			return h.CheckRecovery(t.Context(), RecoveryRequest{Email: breakGlassAddress, Code: codes[1].Reveal()})
 		},
 		"unlisted": func() (Cookie, error) {
@@ -109,11 +109,11 @@ func TestFirstStep_failureLooksLikeSuccess(t *testing.T) {
 		"subdomain": func() (Cookie, error) {
 			return h.CheckRecovery(t.Context(), RecoveryRequest{Email: "root@mail.acme.example", Code: codes[1].Reveal()})
 		},
-		"mail to root": func() (Cookie, error) { return h.RequestEmailCode(t.Context(), EmailCodeRequest{Email: rootAddress}) },
-		"mail to break-glass": func() (Cookie, error) {
+		"email code for the root user": func() (Cookie, error) { return h.RequestEmailCode(t.Context(), EmailCodeRequest{Email: rootAddress}) },
+		"email code for a break-glass address": func() (Cookie, error) {
 			return h.RequestEmailCode(t.Context(), EmailCodeRequest{Email: breakGlassAddress, Organization: "acme"})
 		},
-		"mail to an outsider": func() (Cookie, error) {
+		"email code for an unknown address": func() (Cookie, error) {
 			return h.RequestEmailCode(t.Context(), EmailCodeRequest{Email: "x@nowhere.example"})
 		},
 		"another organization": func() (Cookie, error) {
@@ -122,7 +122,7 @@ func TestFirstStep_failureLooksLikeSuccess(t *testing.T) {
 		"no organization": func() (Cookie, error) {
 			return h.RequestEmailCode(t.Context(), EmailCodeRequest{Email: guestAddress, Organization: "nowhere"})
 		},
-		"subdomain of an own domain": func() (Cookie, error) {
+		"subdomain of the organization's domain": func() (Cookie, error) {
 			return h.RequestEmailCode(t.Context(), EmailCodeRequest{Email: "staff@mail.acme.example", Organization: "acme"})
 		},
 	}
@@ -132,7 +132,7 @@ func TestFirstStep_failureLooksLikeSuccess(t *testing.T) {
 			t.Errorf("%s: %v, cookie of %d bytes, want %d", name, err, len(cookie.Value), len(valid.Value))
 		}
 		if emails := h.takeEmails(); len(emails) != 0 {
-			t.Errorf("%s: letters %v", name, emails)
+			t.Errorf("%s: unexpected emails: %v", name, emails)
 		}
 		// A decoy challenge rejects even its own code.
 		c, refusal := h.openChallenge(purposeCode, new(newBrowser(cookie)))
@@ -173,7 +173,7 @@ func TestEmailCode_signsInInvitedUser(t *testing.T) {
 		t.Fatal(err)
 	}
 	if emails := h.takeEmails(); len(emails) != 0 {
-		t.Errorf("letters %v", emails)
+		t.Errorf("unexpected emails: %v", emails)
 	}
 	_, err = h.CheckCode(t.Context(), newBrowser(before), code)
 	h.wantRefusal(err, ReasonNotAllowed)
@@ -221,7 +221,7 @@ func TestEmailCode_addressInAnotherOrganizationsDomain(t *testing.T) {
 		t.Errorf("the guest is in %s", got)
 	}
 	if got := h.signInByEmail(staffAddress); got != acme {
-		t.Errorf("a later invitation diverted acme's own person to %s", got)
+		t.Errorf("a later invitation diverted acme's user to %s", got)
 	}
 	// Once acme requires single sign-on, an emailed code can only open a session in the other organization.
 	h.addConnection()
@@ -231,7 +231,7 @@ func TestEmailCode_addressInAnotherOrganizationsDomain(t *testing.T) {
 	}
 	h.mustRequestCode(staffAddress, "acme", "")
 	if emails := h.takeEmails(); len(emails) != 0 {
-		t.Errorf("acme was named, and there are letters: %v", emails)
+		t.Errorf("a request that names acme sent emails: %v", emails)
 	}
 }
 
@@ -306,7 +306,7 @@ func TestCode_bruteForce(t *testing.T) {
 		h.wantRefusal(err, want)
 	}
 	if ReasonTooManyAttempts.Class() != ReasonCodeWrong.Class() {
-		t.Error("the page shows whether there is somebody")
+		t.Error("the page reveals whether the user exists")
 	}
 	for _, input := range []string{"", "1234567", "123456789", "1234567x", "１２３４５６７８"} {
 		cookie, err := h.RequestEmailCode(t.Context(), EmailCodeRequest{Email: guestAddress, Organization: "acme"})
@@ -344,7 +344,7 @@ func TestEmails_bounded(t *testing.T) {
 		h.mustRequestCode("outsider@acme.example", "", "")
 	}
 	if n := len(h.takeEmails()); n != maxEmailsPerNetwork {
-		t.Errorf("%d mails", n)
+		t.Errorf("got %d emails", n)
 	}
 	cookie, err := h.RequestEmailCode(t.Context(), EmailCodeRequest{Email: staffAddress})
 	if err != nil {
@@ -373,12 +373,12 @@ func TestEmails_limitedPerNetwork(t *testing.T) {
 			h.mustRequestCode(staffAddress, "", tc.network)
 		}
 		if n := len(h.takeEmails()); n != tc.want {
-			t.Errorf("%d mails for %s, want %d", n, tc.network, tc.want)
+			t.Errorf("got %d emails for %s, want %d", n, tc.network, tc.want)
 		}
 		sent += tc.want
 	}
 	if sent != maxEmailsTotal {
-		t.Errorf("%d mails", sent)
+		t.Errorf("got %d emails", sent)
 	}
 }
 
@@ -399,7 +399,7 @@ func TestEmails_unknownAddressesStoreNothing(t *testing.T) {
 		}
 	}
 	if n := state.Attempts.Count(h.FSM.View()); n != 0 {
-		t.Errorf("%d counts", n)
+		t.Errorf("got %d attempt counters, want 0", n)
 	}
 }
 
@@ -423,7 +423,7 @@ func TestRecovery_guessingCannotLockOutUser(t *testing.T) {
 	}
 	try(codes[1].Reveal()) // a different valid code does not reset the email limit
 	if n := len(h.takeEmails()); n != 0 {
-		t.Errorf("%d mails too many", n)
+		t.Errorf("got %d emails over the limit", n)
 	}
 }
 
@@ -458,13 +458,13 @@ func TestRecoveryCodes(t *testing.T) {
 		mistyped := strings.NewReplacer("O", "0", "I", "1", "B", "8", "-", "").Replace(text)
 		for _, input := range []string{text, strings.ToLower(text), " " + strings.ReplaceAll(text, "-", " "), mistyped} {
 			if recoveryHash(normalizeRecoveryCode(input)) != hashes[i] {
-				t.Errorf("%q is not read as %q", input, text)
+				t.Errorf("input %q does not match recovery code %q", input, text)
 			}
 		}
 	}
 	for range 100 {
 		if code := newEmailCode(); normalizeEmailCode(code[:4]+" "+code[4:]) != code {
-			t.Errorf("mailed code %q", code)
+			t.Errorf("emailed code %q does not survive normalization", code)
 		}
 	}
 }

@@ -98,7 +98,7 @@ func (h *harness) takeCode(to string) string {
 	h.Helper()
 	emails := h.takeEmails()
 	if len(emails) != 1 || emails[0].To != to {
-		h.Fatalf("letters %v, want one to %s", emails, to)
+		h.Fatalf("got emails %v, want one to %s", emails, to)
 	}
 	found := emailCodePattern.FindStringSubmatch(emails[0].String())
 	if found == nil {
@@ -148,7 +148,7 @@ func (h *harness) enrollmentToken(address string) string {
 	}
 	emails := h.takeEmails()
 	if len(emails) != 1 || emails[0].To != address {
-		h.Fatalf("letters %v", emails)
+		h.Fatalf("unexpected emails: %v", emails)
 	}
 	_, token, ok := strings.Cut(emails[0].String(), origin+EnrollmentPath)
 	if !ok {

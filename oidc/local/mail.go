@@ -14,9 +14,9 @@ import (
 // signInCodeEmail returns the email that contains a challenge's sign-in code.
 func (s *Service) signInCodeEmail(acct *account, c *challenge, l *ui.Language) mail.Message {
 	name, code := acct.organization.Name, c.formatCode()
-	why := l.Text("You received this mail because somebody requested a code for your address. If this wasn’t you, ignore this mail: nobody can sign in without the code.")
+	why := l.Text("You received this email because someone requested a sign-in code for your address. If this wasn’t you, you can ignore this email. No one can sign in without the code.")
 	if acct.kind != directory.AccountInvited {
-		why = l.Text("You received this mail because somebody started to sign in with your passkey or recovery code. If this wasn’t you, tell an owner of %s at once.", name)
+		why = l.Text("You received this email because someone started to sign in with your passkey or recovery code. If this wasn’t you, contact an owner of %s immediately.", name)
 	}
 	return mail.Message{
 		ID: "signin-code." + seal.NewID(), To: acct.email, Organization: acct.organization.ID, Language: l, Name: acct.name,
@@ -29,7 +29,7 @@ func (s *Service) signInCodeEmail(acct *account, c *challenge, l *ui.Language) m
 }
 
 func codeValidityText(l *ui.Language) string {
-	return l.Text("It is valid once, for %d minutes, in the browser where you requested it.", int(challengeLifetime.Minutes()))
+	return l.Text("The code expires in %d minutes. You can use it once, in the browser where you requested it.", int(challengeLifetime.Minutes()))
 }
 
 // formatCode returns the code in two groups of digits, for readability.
@@ -45,7 +45,7 @@ func (s *Service) confirmAddressEmail(org *directory.Organization, c *challenge,
 		Text:    []string{l.Text("Enter this code to use this address for the root account of %s:", org.Name)},
 		Code:    c.formatCode(),
 		After:   []string{codeValidityText(l)},
-		Why:     l.Text("You received this mail because somebody entered your address. If you don’t know about this, ignore this mail: nothing changes without the code."),
+		Why:     l.Text("You received this email because someone entered your address. If you weren’t expecting it, you can ignore this email. Nothing changes without the code."),
 	}
 }
 
@@ -56,13 +56,13 @@ func (s *Service) addressChangedEmail(org *directory.Organization, move director
 		ID: fmt.Sprintf("root-moved.%s.%d", org.ID, move.Seq), To: move.From, Organization: org.ID, Language: l,
 		Subject: l.Text("The address of the root account of %s was changed", org.Name),
 		Text: []string{
-			l.Text("Somebody who was signed in to the root account of %s changed its address: %s", org.Name, org.RootEmail),
+			l.Text("Someone who was signed in to the root account of %s changed its address: %s", org.Name, org.RootEmail),
 			l.Text("If you know about this change, you don’t need to do anything. Otherwise, undo it within a week."),
 		},
 		Facts:  []mail.Fact{{Title: l.Text("Since"), Text: l.FormatTime(move.At.UTC())}},
 		Button: mail.Button{Title: l.Text("It wasn’t me: undo the change"), URL: link},
-		After:  []string{l.Text("The account then has your address again. All of its sessions, passkeys and recovery codes are deleted, and the operator of the service or another owner sends you a new link to set it up.")},
-		Why:    l.Text("You received this mail because your address was the previous address of this account."),
+		After:  []string{l.Text("Undoing the change restores your address and deletes all of the account’s sessions, passkeys and recovery codes. The operator of the service or another owner can then send you a new enrollment link.")},
+		Why:    l.Text("You received this email because this account previously used your address."),
 	}
 }
 
@@ -74,22 +74,22 @@ func (s *Service) enrollmentEmail(acct *account, link string) mail.Message {
 		ID: "signin-setup." + seal.NewID(), To: acct.email, Organization: acct.organization.ID, Language: l, Name: acct.name,
 		Subject: l.Text("Set up your sign-in to %s", name),
 		Button:  mail.Button{Title: l.Text("Set up your sign-in"), URL: link},
-		After:   []string{l.Text("This link is only for you. It works once, within 24 hours.")},
-		Why:     l.Text("You received this mail because an owner of %s, or the operator of the service, entered your address. If you did not expect it, ask them before you continue.", name),
+		After:   []string{l.Text("This link is only for you. It can be used once and expires in 24 hours.")},
+		Why:     l.Text("You received this email because an owner of %s or the operator of the service entered your address. If you weren’t expecting it, contact them before you continue.", name),
 	}
 	switch {
 	case acct.kind == directory.AccountRoot:
 		msg.Text = []string{l.Text("This is the address of the root account of %s. The root account signs in with a passkey, not through the identity provider.", name)}
 		msg.After = append(msg.After, l.Text("Save this web address in case you lose the passkey: %s", s.origin+EmergencyPath+acct.brandQuery()))
 	case acct.kind == directory.AccountBreakGlass:
-		msg.Text = []string{l.Text("With this address you can repair single sign-on for %s if its identity provider fails. Set up a passkey for that now.", name)}
-		msg.After = append(msg.After, l.Text("Save the web address where you sign in then: %s", s.origin+EmergencyPath+acct.brandQuery()))
+		msg.Text = []string{l.Text("You can use this address to repair single sign-on for %s if its identity provider fails. Set up a passkey now so that you are prepared.", name)}
+		msg.After = append(msg.After, l.Text("Save this web address for break-glass sign-in: %s", s.origin+EmergencyPath+acct.brandQuery()))
 	case acct.invitation != nil:
 		acct.addInvitation(&msg)
 		msg.Button.Title = l.Text("Accept the invitation")
 		msg.After = append(msg.After, l.Text("To sign in later, go to %s", s.origin+InvitedPath+acct.brandQuery()))
 	default:
-		msg.Text = []string{l.Text("Choose how you sign in to %s: with a passkey, or with a code by mail.", name)}
+		msg.Text = []string{l.Text("Choose how to sign in to %s: with a passkey or with a code sent by email.", name)}
 	}
 	return msg
 }
@@ -128,7 +128,7 @@ func (a *account) addInvitation(msg *mail.Message) {
 		}
 	}
 	msg.Facts = a.invitationFacts(l)
-	msg.Why = l.Text("You received this mail because somebody at %s entered your address. If you don’t know them, ignore this mail.", name)
+	msg.Why = l.Text("You received this email because someone at %s entered your address. If you don’t know them, you can ignore this email.", name)
 }
 
 // maxTeams is the maximum number of teams listed in an invitation.

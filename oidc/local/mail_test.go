@@ -24,7 +24,7 @@ func TestEnrollmentEmail_linksToSSOWhenRequired(t *testing.T) {
 	}
 	emails := h.takeEmails()
 	if len(emails) != 1 || emails[0].Button.URL != h.deps.Region.LoginURL+"/acme" || emails[0].Subject != "You are invited to Acme" {
-		t.Errorf("mailed %+v", emails)
+		t.Errorf("unexpected emails: %+v", emails)
 	}
 }
 

@@ -19,11 +19,11 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 	m := &Metrics{
 		signins: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "domicile_local_signins_total",
-			Help: "Steps of sign-ins without an identity provider, by outcome: ok, next (a code was asked for) or the reason of the refusal.",
+			Help: "Number of sign-in steps without an identity provider, by outcome: ok, next (a code is required) or the reason for the refusal.",
 		}, []string{"outcome"}),
 		emails: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "domicile_signin_mails_total",
-			Help: "Mails with codes and links to people who sign in without an identity provider, by outcome: sent, failed, dropped (no mail server, or too many on their way) or limited (too many to the address).",
+			Help: "Number of emails with codes or links for users who sign in without an identity provider, by outcome: sent, failed, dropped (no mail server, or the queue is full) or limited (too many emails to the address).",
 		}, []string{"outcome"}),
 	}
 	for _, outcome := range []string{outcomeOK, outcomeNext} {

@@ -178,7 +178,7 @@ func (s *Service) verifyAssertion(view *state.View, c *challenge, response []byt
 	return credentials, used, nil
 }
 
-var errUnknownPasskey = errors.New("no such passkey")
+var errUnknownPasskey = errors.New("unknown passkey")
 
 func newUserHandler(view *state.View) webauthn.DiscoverableUserHandler {
 	return func(rawID, handle []byte) (webauthn.User, error) {
@@ -298,5 +298,5 @@ func (s *Service) passkeyName(input string, l *ui.Language) string {
 	if name := directory.Truncate(strings.TrimSpace(printable), directory.MaxPasskeyName); name != "" {
 		return name
 	}
-	return l.Text("Passkey of %s", l.FormatDate(s.deps.Now()))
+	return l.Text("Passkey created on %s", l.FormatDate(s.deps.Now()))
 }

@@ -15,7 +15,7 @@ func TestPasskey_root(t *testing.T) {
 	h, key := newHarness(t), newAuthenticator()
 	enrolled := h.enroll(rootAddress, key)
 	if enrolled.Passkey == "" || len(enrolled.Recovery) != directory.MaxRecoveryCodes || enrolled.NextToken == "" {
-		t.Fatalf("made %+v", enrolled)
+		t.Fatalf("enrollment returned %+v", enrolled)
 	}
 	browser, response := h.signChallenge(key)
 	step, err := h.CheckPasskey(t.Context(), browser, response)
@@ -36,7 +36,7 @@ func TestPasskey_root(t *testing.T) {
 		t.Errorf("root user %+v", root)
 	}
 	if len(h.takeEmails()) != 0 {
-		t.Error("a mail was sent")
+		t.Error("an email was sent")
 	}
 
 	browser, response = h.signChallenge(key)
@@ -85,7 +85,7 @@ func TestPasskey_breakGlass(t *testing.T) {
 		messages = append(messages, e.Kind)
 	}
 	if !slices.Contains(messages, directory.MessageBreakGlass) || !slices.Contains(messages, directory.MessageCredentials) {
-		t.Errorf("messages %v: owners are not told", messages)
+		t.Errorf("outbox has %v, want break-glass and credentials notifications", messages)
 	}
 	// The assertion and the code cannot open a second session.
 	if _, err := h.CheckCode(t.Context(), newBrowser(step.Code), code); err == nil {
@@ -184,7 +184,7 @@ func TestPasskey_checksAccountKindAtSignIn(t *testing.T) {
 	h.wantRefusal(err, ReasonNotAllowed) // the user must now sign in through the identity provider
 	browser, response = h.signChallenge(guest)
 	if _, err := h.CheckPasskey(t.Context(), browser, response); err != nil {
-		t.Errorf("a foreign domain: %v", err)
+		t.Errorf("user outside the organization's domains: %v", err)
 	}
 	browser, response = h.signChallenge(breakGlass)
 	_, err = h.CheckPasskey(t.Context(), browser, response)
@@ -215,6 +215,6 @@ func TestPasskeys_requireDomainName(t *testing.T) {
 		}
 	}
 	if _, err := New(Deps{Keyring: h.ring, Region: directory.Region{LoginURL: "nowhere"}}); err == nil {
-		t.Error("no error without a host")
+		t.Error("New accepted a login URL without a host")
 	}
 }

@@ -63,7 +63,7 @@ func (s *Service) canSendEmail() bool {
 // refuseEmail logs and counts an email that cannot be sent now, and returns the refusal for the user who requested it.
 func (s *Service) refuseEmail(ctx context.Context) *Refusal {
 	s.deps.Metrics.emails.WithLabelValues(emailDropped).Inc()
-	s.deps.Logger.WarnContext(ctx, "no sign-in mails: there is no mail server, or too many wait for it", slog.Int("waiting", len(s.queue.slots)))
+	s.deps.Logger.WarnContext(ctx, "cannot send sign-in email: no mail server is configured, or the queue is full", slog.Int("waiting", len(s.queue.slots)))
 	return refuse(ReasonEmailUnavailable, nil)
 }
 
@@ -81,7 +81,7 @@ func (s *Service) sendInBackground(ctx context.Context, msg mail.Message, lifeti
 				return
 			}
 			retry := !isPermanent(err) && s.waitToRetry(ctx, delay)
-			s.deps.Logger.WarnContext(ctx, "sign-in mail failed", slog.Any("error", err), slog.Bool("again", retry))
+			s.deps.Logger.WarnContext(ctx, "failed to send sign-in email", slog.Any("error", err), slog.Bool("again", retry))
 			if !retry {
 				return
 			}
@@ -114,11 +114,11 @@ func (s *Service) waitToRetry(ctx context.Context, d time.Duration) bool {
 func (s *Service) send(ctx context.Context, msg mail.Message) error {
 	if s.deps.Mail == nil {
 		s.deps.Metrics.emails.WithLabelValues(emailFailed).Inc()
-		return directory.Unavailable(0, nil, "there is no mail server to send by")
+		return directory.Unavailable(0, nil, "cannot send email: no mail server is configured")
 	}
 	if !s.queue.tryAcquire() {
 		s.deps.Metrics.emails.WithLabelValues(emailDropped).Inc()
-		return directory.Unavailable(time.Minute, nil, "too many mails wait for the mail server")
+		return directory.Unavailable(time.Minute, nil, "too many emails are waiting to be sent; try again later")
 	}
 	result := make(chan error, 1)
 	s.queue.wg.Go(func() {
@@ -129,7 +129,7 @@ func (s *Service) send(ctx context.Context, msg mail.Message) error {
 	case err := <-result:
 		return err
 	case <-ctx.Done():
-		return directory.Unavailable(time.Minute, nil, "the mail server has not answered yet; the mail may still arrive")
+		return directory.Unavailable(time.Minute, nil, "the mail server has not responded yet; the email may still arrive")
 	}
 }
 
@@ -137,7 +137,7 @@ func (s *Service) send(ctx context.Context, msg mail.Message) error {
 func (s *Service) deliver(ctx context.Context, msg mail.Message) error {
 	if err := s.deps.Mail(ctx, msg); err != nil {
 		s.deps.Metrics.emails.WithLabelValues(emailFailed).Inc()
-		return fmt.Errorf("send a sign-in mail: %w", err)
+		return fmt.Errorf("send sign-in email: %w", err)
 	}
 	s.deps.Metrics.emails.WithLabelValues(emailSent).Inc()
 	return nil

@@ -66,7 +66,7 @@ func TestCodeEmail_retriesTemporaryFailures(t *testing.T) {
 	h.queue.wg.Wait()
 	emails := sink.Messages()
 	if len(emails) != 1 || attempts.Load() != 4 || unknown.Load() != 1 {
-		t.Fatalf("%d letters came, after %d tries; %d to somebody who is unknown", len(emails), attempts.Load(), unknown.Load())
+		t.Fatalf("got %d emails after %d attempts, and %d attempts for the unknown recipient", len(emails), attempts.Load(), unknown.Load())
 	}
 	if _, err := h.CheckCode(t.Context(), newBrowser(cookie), emailCodePattern.FindStringSubmatch(emails[0].Body)[1]); err != nil {
 		t.Errorf("the code does not work: %v", err)
@@ -78,7 +78,7 @@ func TestCodeEmail_retriesUntilCodeExpires(t *testing.T) {
 	for name, tc := range map[string]struct {
 		stop    bool
 		elapsed time.Duration
-	}{"to the end": {false, challengeLifetime}, "until the node stops": {true, 0}} {
+	}{"until the code expires": {false, challengeLifetime}, "until the node stops": {true, 0}} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				attempts := 0
@@ -95,7 +95,7 @@ func TestCodeEmail_retriesUntilCodeExpires(t *testing.T) {
 				}
 				s.queue.wg.Wait()
 				if elapsed := time.Since(start); elapsed != tc.elapsed || !tc.stop && attempts < 20 || len(s.queue.slots) != 0 {
-					t.Errorf("%d tries in %v, %d letters are left", attempts, elapsed, len(s.queue.slots))
+					t.Errorf("%d attempts in %v, %d emails still queued", attempts, elapsed, len(s.queue.slots))
 				}
 			})
 		})
@@ -132,7 +132,7 @@ func TestCode_queueFull(t *testing.T) {
 	h.queue.wg.Wait()
 	h.takeEmails()
 	if _, err := h.requestAcmeCode(staffAddress); err != nil {
-		t.Errorf("afterwards: %v", err)
+		t.Errorf("after the queue drained: %v", err)
 	}
 	h.takeCode(staffAddress)
 	h.deps.Mail = nil
@@ -157,11 +157,11 @@ func TestMailSetup_slowMailServer(t *testing.T) {
 	defer cancel()
 	err := h.sendEnrollmentEmail(ctx, acme, guestAddress, "operator")
 	if dirErr, ok := errors.AsType[*directory.Error](err); !ok || dirErr.Kind != directory.KindUnavailable || dirErr.Detail == "" {
-		t.Errorf("the caller hears %v", err)
+		t.Errorf("got %v, want KindUnavailable with a detail message", err)
 	}
 	close(unblock)
 	if emails := h.takeEmails(); len(emails) != 1 {
-		t.Errorf("%d letters came", len(emails))
+		t.Errorf("got %d emails, want 1", len(emails))
 	}
 }
 

@@ -72,7 +72,7 @@ func New(deps Deps) (*Service, error) {
 	}
 	page, err := url.Parse(deps.Region.LoginURL)
 	if err != nil || page.Hostname() == "" {
-		return nil, fmt.Errorf("sign-in page %q: an absolute URL is wanted", deps.Region.LoginURL)
+		return nil, fmt.Errorf("sign-in page URL %q must be absolute", deps.Region.LoginURL)
 	}
 	s := &Service{
 		deps:   deps,
@@ -82,7 +82,7 @@ func New(deps Deps) (*Service, error) {
 	}
 	if domain := strings.ToLower(page.Hostname()); !isIPAddress(domain) {
 		if s.relyingParty, err = newRelyingParty(domain, s.origin); err != nil {
-			return nil, fmt.Errorf("passkeys of %s: %w", domain, err)
+			return nil, fmt.Errorf("configure passkeys for %s: %w", domain, err)
 		}
 	}
 	return s, nil

@@ -49,7 +49,7 @@ func (s *Service) OrganizationOf(token string) directory.OrganizationID {
 
 // ErrTooManyEmails is returned when an address has already been sent five enrollment emails within 15 minutes.
 var ErrTooManyEmails error = &directory.Error{
-	Kind: directory.KindTooLarge, Field: "email", Detail: "this address got many mails just now; wait a quarter of an hour", RetryAfter: 15 * time.Minute,
+	Kind: directory.KindTooLarge, Field: "email", Detail: "too many emails were sent to this address; try again in 15 minutes", RetryAfter: 15 * time.Minute,
 }
 
 // Operations returns the API operations that the service implements.
@@ -71,12 +71,12 @@ func (s *Service) MailSetup(ctx context.Context, call api.Call, in api.SetupMail
 	org := directory.OrganizationID(call.Organization)
 	o, ok := view.Organization(org)
 	if !ok {
-		return none, directory.Errorf(directory.KindNotFound, "", "there is no such organization")
+		return none, directory.Errorf(directory.KindNotFound, "", "organization not found")
 	}
 	acct, ok := findAccount(o, normalizeEmail(in.Email))
 	if !ok || acct.mustUseProvider() && acct.invitation == nil {
 		return none, directory.Errorf(directory.KindInvalid, "email",
-			"this is neither the root user's address, nor a break-glass address, nor an invited person who may sign in here")
+			"the address must be the root user's address, a break-glass address, or the address of an invited user who can sign in without an identity provider")
 	}
 	allowed, refusal := s.allowEmail(ctx, "", "setup", string(org), acct.email)
 	if refusal != nil {

@@ -18,7 +18,7 @@ func TestEnrollment_linkWorksOnce(t *testing.T) {
 		t.Fatalf("%+v, %v", page, err)
 	}
 	if _, err := h.BeginEnrollment(t.Context(), token); err != nil {
-		t.Errorf("looking used the link up: %v", err)
+		t.Errorf("opening the page consumed the link: %v", err)
 	}
 	result, err := h.EnrollRecoveryCodes(t.Context(), token)
 	if err != nil || len(result.Recovery) != 10 {
@@ -116,7 +116,7 @@ func TestEnrollment_concurrentRequests(t *testing.T) {
 		}
 		o, _ := h.FSM.View().Organization(acme)
 		if creds, _ := o.Credentials(address); succeeded != 1 || len(creds.Passkeys) != 1 {
-			t.Errorf("%s: %d posts counted, credentials %+v", address, succeeded, creds)
+			t.Errorf("%s: %d requests succeeded, credentials %+v", address, succeeded, creds)
 		}
 	}
 }
@@ -180,7 +180,7 @@ func TestMailSetup(t *testing.T) {
 	}
 	emails := h.takeEmails()
 	if len(emails) != 2 {
-		t.Fatalf("letters %v", emails)
+		t.Fatalf("unexpected emails: %v", emails)
 	}
 	for _, msg := range emails {
 		for _, wanted := range []string{"Acme", "24 hours", origin + EnrollmentPath} {

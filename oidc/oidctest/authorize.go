@@ -135,7 +135,7 @@ func (p *Provider) login(w http.ResponseWriter, r *http.Request) {
 	user, ok := p.authenticate(r.PostForm)
 	if !ok {
 		a.hint = r.PostForm.Get("email")
-		p.renderLogin(w, http.StatusUnauthorized, a, "E-mail or password is wrong.")
+		p.renderLogin(w, http.StatusUnauthorized, a, "The email address or password is wrong.")
 		return
 	}
 	p.issueCode(w, a, p.openSession(w, user.Subject))

@@ -46,7 +46,7 @@ func TestBrowser(t *testing.T) {
 		t.Run(tt.path, func(t *testing.T) {
 			resp, visited, err := oidctest.NewBrowser(nil).SignIn(t.Context(), server.URL+tt.path, ada.Email, "")
 			if (err != nil) != tt.wantErr || len(visited) != tt.steps {
-				t.Fatalf("trail %q, error %v", visited, err)
+				t.Fatalf("visited %q, error %v", visited, err)
 			}
 			body, _ := io.ReadAll(resp.Body)
 			if !strings.Contains(string(body), tt.want) {

@@ -140,7 +140,7 @@ func (p *Provider) jwks(w http.ResponseWriter, r *http.Request) {
 		for range 3 {
 			decoy, err := newKey("ES256")
 			if err != nil {
-				http.Error(w, "no decoy", http.StatusInternalServerError)
+				http.Error(w, "cannot generate decoy key", http.StatusInternalServerError)
 				return
 			}
 			keys = append(keys, decoy.publicJWK())
@@ -155,7 +155,7 @@ func (p *Provider) jwks(w http.ResponseWriter, r *http.Request) {
 func writeJSON(w http.ResponseWriter, status int, v any) {
 	body, err := json.Marshal(v)
 	if err != nil {
-		http.Error(w, "answer cannot be rendered", http.StatusInternalServerError)
+		http.Error(w, "cannot encode JSON response", http.StatusInternalServerError)
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")

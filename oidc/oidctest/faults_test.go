@@ -134,7 +134,7 @@ func TestClaimFaults(t *testing.T) {
 			_, payload = splitToken(t, clean)
 			for _, want := range []string{`"iss":"` + p.Issuer() + `"`, `"sub":"sub-ada"`, `"aud":"app"`, `"nonce":"n"`, `"iat":1800000000`, `"email_verified":true`} {
 				if !strings.Contains(payload, want) {
-					t.Errorf("the fault lasts: %s", payload)
+					t.Errorf("a one-time fault affected the next token: %s", payload)
 				}
 			}
 		})
@@ -188,7 +188,7 @@ func TestSignatureFaults(t *testing.T) {
 				t.Fatal(err)
 			}
 			if _, err := verifier().Verify(t.Context(), clean); err != nil {
-				t.Errorf("the fault stays: %v", err)
+				t.Errorf("the fault persisted after the script was cleared: %v", err)
 			}
 		})
 	}
@@ -290,7 +290,7 @@ func TestTokenEndpointFaults(t *testing.T) {
 		t.Run(string(tt.fault), func(t *testing.T) {
 			rp.idp.Script(oidctest.Faults{Once: []oidctest.Fault{tt.fault}})
 			if _, body := rp.signIn(); !strings.Contains(body, tt.want) {
-				t.Errorf("answer %q", body)
+				t.Errorf("response %q", body)
 			}
 		})
 	}
@@ -302,7 +302,7 @@ func TestTokenEndpointFaults(t *testing.T) {
 		t.Cleanup(elsewhere.Close)
 		rp.idp.Script(oidctest.Faults{Once: []oidctest.Fault{oidctest.TokenRedirect}, Foreign: elsewhere.URL})
 		if _, body := rp.signIn(); !strings.Contains(body, "elsewhere got") {
-			t.Errorf("answer %q", body)
+			t.Errorf("response %q", body)
 		}
 	})
 	t.Run("hang", func(t *testing.T) {
@@ -361,7 +361,7 @@ func TestUserinfoFaults(t *testing.T) {
 			defer resp.Body.Close()
 			body, _ := io.ReadAll(resp.Body)
 			if resp.StatusCode != tt.status || !strings.Contains(string(body), tt.want) {
-				t.Errorf("answer %d %s", resp.StatusCode, body)
+				t.Errorf("response %d %s", resp.StatusCode, body)
 			}
 		})
 	}
@@ -435,7 +435,7 @@ func TestDiscoveryFaults(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 30*time.Millisecond)
 		req, _ := http.NewRequestWithContext(ctx, "GET", p.Issuer()+path, nil)
 		if _, err := http.DefaultClient.Do(req); err == nil {
-			t.Errorf("%s: answered", f)
+			t.Errorf("%s: got a response, want a timeout", f)
 		}
 		cancel()
 	}

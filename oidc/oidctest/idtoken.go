@@ -18,7 +18,7 @@ import (
 const tokenLifetime = 5 * time.Minute
 
 // errNoUser means that the user was removed after signing in.
-var errNoUser = errors.New("user is gone")
+var errNoUser = errors.New("user no longer exists")
 
 // IDToken returns an ID token for subject as the token endpoint would issue it, including any scripted faults. It is
 // intended for tests that do not need a browser. The scopes are openid, email and profile.
@@ -180,7 +180,7 @@ func (p *Provider) signPayload(s signOptions, payload []byte) (*jose.JSONWebSign
 	}
 	signer, err := jose.NewSigner(signingKey, opts)
 	if err != nil {
-		return nil, fmt.Errorf("open signer: %w", err)
+		return nil, fmt.Errorf("create signer: %w", err)
 	}
 	signed, err := signer.Sign(payload)
 	if err != nil {

@@ -182,7 +182,7 @@ func (p *Provider) BackchannelLogout(ctx context.Context, clientID, sub, sid str
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusOK && resp.StatusCode != http.StatusNoContent {
-		return fmt.Errorf("back-channel logout: client answered %d", resp.StatusCode)
+		return fmt.Errorf("back-channel logout: client returned status %d", resp.StatusCode)
 	}
 	return nil
 }

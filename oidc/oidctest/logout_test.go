@@ -102,7 +102,7 @@ func TestBackchannelLogout(t *testing.T) {
 		t.Error("replayed jti was accepted")
 	}
 	if err := rp.idp.BackchannelLogout(t.Context(), "unknown", "", ""); err == nil {
-		t.Error("unknown client")
+		t.Error("logout for an unknown client succeeded")
 	}
 	rp.idp.Script(oidctest.Faults{Once: []oidctest.Fault{oidctest.LogoutOld}})
 	old, err := rp.idp.LogoutToken("app", ada.Subject, "")

@@ -28,7 +28,7 @@ button{width:100%;margin-top:1rem;padding:.6rem;font:inherit;border:0;border-rad
 <p class="note">Demo identity provider on this machine. Not for real accounts.</p>
 {{with .Error}}<p class="error" role="alert">{{.}}</p>{{end}}
 <form method="post" action="{{.Action}}">
-<label for="email">E-mail</label><input id="email" name="email" type="email" autocomplete="username" value="{{.Hint}}" required autofocus>
+<label for="email">Email</label><input id="email" name="email" type="email" autocomplete="username" value="{{.Hint}}" required autofocus>
 <label for="password">Password</label><input id="password" name="password" type="password" autocomplete="current-password" required>
 <button type="submit">Sign in</button>
 </form>
@@ -66,7 +66,7 @@ func (p *Provider) renderLogin(w http.ResponseWriter, status int, a authRequest,
 }
 
 func (p *Provider) renderError(w http.ResponseWriter, text string) {
-	p.render(w, http.StatusBadRequest, "message", map[string]any{"Title": "Request refused", "Text": text})
+	p.render(w, http.StatusBadRequest, "message", map[string]any{"Title": "Invalid request", "Text": text})
 }
 
 func (p *Provider) renderFormPost(w http.ResponseWriter, action string, params url.Values) {
@@ -85,7 +85,7 @@ func (p *Provider) renderFormPost(w http.ResponseWriter, action string, params u
 func (p *Provider) render(w http.ResponseWriter, status int, page string, data map[string]any) {
 	var body bytes.Buffer
 	if err := p.pages.ExecuteTemplate(&body, page, data); err != nil {
-		http.Error(w, "page cannot be rendered", http.StatusInternalServerError)
+		http.Error(w, "cannot render page", http.StatusInternalServerError)
 		return
 	}
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")

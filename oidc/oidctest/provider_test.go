@@ -122,7 +122,7 @@ func (rp *relyingParty) signInWith(b *oidctest.Browser, password string) (int, s
 	rp.t.Helper()
 	resp, visited, err := b.SignIn(rp.t.Context(), rp.server.URL+"/start", ada.Email, password)
 	if err != nil {
-		rp.t.Fatalf("sign in: %v (trail %q)", err, visited)
+		rp.t.Fatalf("sign in: %v (visited %q)", err, visited)
 	}
 	body, _ := io.ReadAll(resp.Body)
 	return resp.StatusCode, string(body)
@@ -150,7 +150,7 @@ func TestSignIn(t *testing.T) {
 				rp.extra = append(rp.extra, oauth2.SetAuthURLParam("response_mode", tt.mode))
 			}
 			if status, body := rp.signIn(); status != 200 || body != "hello sub-ada" {
-				t.Fatalf("answer %d %q", status, body)
+				t.Fatalf("response %d %q", status, body)
 			}
 			if got := rp.form.Get("iss"); got != rp.idp.Issuer() {
 				t.Errorf("iss parameter %q", got)
@@ -174,7 +174,7 @@ func TestSignIn_wrongPassword(t *testing.T) {
 	rp := newRelyingParty(t, oidctest.Config{})
 	status, body := rp.signInWith(oidctest.NewBrowser(nil), "wrong")
 	if status != http.StatusUnauthorized || !strings.Contains(body, "is wrong") || !strings.Contains(body, `value="ada@acme.example"`) {
-		t.Errorf("answer %d %s", status, body)
+		t.Errorf("response %d %s", status, body)
 	}
 	if n := rp.idp.Count(oidctest.EndpointToken); n != 0 {
 		t.Errorf("%d token requests", n)
@@ -202,7 +202,7 @@ func TestSession(t *testing.T) {
 	}
 	rp.extra = []oauth2.AuthCodeOption{oauth2.SetAuthURLParam("prompt", "login")}
 	if status, _ := rp.signInWith(b, "wrong"); status != 401 {
-		t.Errorf("prompt login does not ask: %d", status)
+		t.Errorf("prompt=login did not require the password: status %d", status)
 	}
 	rp.idp.RemoveUser(ada.Subject)
 	rp.extra = nil
@@ -221,7 +221,7 @@ func TestMaxAge(t *testing.T) {
 	now = now.Add(61 * time.Second)
 	rp.extra = []oauth2.AuthCodeOption{oauth2.SetAuthURLParam("max_age", "60")}
 	if status, _ := rp.signInWith(b, "wrong"); status != 401 {
-		t.Errorf("old session passes max_age: %d", status)
+		t.Errorf("a session older than max_age was accepted: status %d", status)
 	}
 }
 
@@ -250,7 +250,7 @@ func TestDemoPage(t *testing.T) {
 		t.Fatal(err)
 	}
 	if loginResp.StatusCode != 303 || !strings.Contains(loginResp.Header.Get("Location"), "code=") {
-		t.Errorf("one click: %d %s", loginResp.StatusCode, loginResp.Header.Get("Location"))
+		t.Errorf("one-click sign-in: %d %s", loginResp.StatusCode, loginResp.Header.Get("Location"))
 	}
 }
 

@@ -40,7 +40,7 @@ type Error struct {
 
 // Error implements the error interface.
 func (e *Error) Error() string {
-	text := "the identity provider " + [...]string{"does not answer", "gave an answer that cannot be read", "refused"}[e.Kind]
+	text := "the identity provider " + [...]string{"is unreachable", "returned an invalid response", "rejected the request"}[e.Kind]
 	if e.Cause != nil {
 		text += ": " + e.Cause.Error()
 	}

@@ -126,7 +126,7 @@ func (c *Client) fetchDocument(ctx context.Context, p *Provider, e endpoint, add
 }
 
 // ErrBusy is returned when too many sign-ins are already waiting for the identity provider.
-var ErrBusy = errors.New("too many wait for the identity provider")
+var ErrBusy = errors.New("too many requests are waiting for the identity provider")
 
 // Metadata returns the discovery document of an issuer. It returns ErrBusy if too many sign-ins are waiting for that
 // issuer, or the fetch error if there is no usable copy.

@@ -55,29 +55,29 @@ func TestDocument_cachesAndRenews(t *testing.T) {
 	s := &fakeSource{now: time.Unix(1e9, 0), value: 1, down: true}
 	d := s.newCache()
 	s.checkGet(t, "down from the start", d.get, 0, 1)
-	s.checkGet(t, "who waited meanwhile does not ask again", d.get, 0, 0)
-	s.checkGet(t, "nor does who wants a newer one", d.getNewer, 0, 0)
+	s.checkGet(t, "get returns the cached failure", d.get, 0, 0)
+	s.checkGet(t, "getNewer returns the cached failure", d.getNewer, 0, 0)
 	s.now = s.now.Add(failureTTL - time.Second)
-	s.checkGet(t, "a moment later", d.get, 0, 0)
+	s.checkGet(t, "just before the cached failure expires", d.get, 0, 0)
 	s.now = s.now.Add(time.Second)
-	s.checkGet(t, "failures are not kept", d.get, 0, 1)
+	s.checkGet(t, "after the cached failure expires", d.get, 0, 1)
 	s.down = false
 	s.now = s.now.Add(failureTTL)
-	s.checkGet(t, "back", d.get, 1, 1)
+	s.checkGet(t, "provider has recovered", d.get, 1, 1)
 	s.value = 2
 	s.checkGet(t, "fresh", d.get, 1, 0)
-	s.checkGet(t, "asked for a newer one", d.getNewer, 2, 1)
+	s.checkGet(t, "forced fetch", d.getNewer, 2, 1)
 	s.value = 3
-	s.checkGet(t, "asked again too soon", d.getNewer, 2, 0)
+	s.checkGet(t, "forced fetch within the retry interval", d.getNewer, 2, 0)
 	s.now = s.now.Add(31 * time.Second)
-	s.checkGet(t, "asked again later", d.getNewer, 3, 1)
+	s.checkGet(t, "forced fetch after the retry interval", d.getNewer, 3, 1)
 	s.now, s.value = s.now.Add(2*time.Hour), 4
 	s.checkGet(t, "no longer fresh", d.get, 4, 1)
 	s.now, s.down = s.now.Add(2*time.Hour), true
 	s.checkGet(t, "stale while down", d.get, 4, 1)
-	s.checkGet(t, "not asked again at once", d.get, 4, 0)
+	s.checkGet(t, "no retry within the retry interval", d.get, 4, 0)
 	s.now = s.now.Add(time.Minute)
-	s.checkGet(t, "asked again after a while", d.get, 4, 1)
+	s.checkGet(t, "retry after the retry interval", d.get, 4, 1)
 	s.now = s.now.Add(9 * time.Hour)
 	s.checkGet(t, "too old", d.get, 0, 1)
 }
@@ -101,11 +101,11 @@ func TestDocument_fetchSurvivesCancellation(t *testing.T) {
 			return get(ctx)
 		}
 	}
-	o.checkGet(t, "the first leaves", canceling(d.get), 1, 1)
-	o.checkGet(t, "the next one has it", canceling(d.get), 1, 0)
+	o.checkGet(t, "get is canceled during the fetch", canceling(d.get), 1, 1)
+	o.checkGet(t, "the next get uses the fetched copy", canceling(d.get), 1, 0)
 	o.value = 2
-	o.checkGet(t, "one that wants a newer one leaves", canceling(d.getNewer), 2, 1)
-	o.checkGet(t, "the next one has that", canceling(d.get), 2, 0)
+	o.checkGet(t, "getNewer is canceled during the fetch", canceling(d.getNewer), 2, 1)
+	o.checkGet(t, "the next get uses the newer copy", canceling(d.get), 2, 0)
 }
 
 // A copy stays fresh for the cache lifetime that the identity provider specifies.
@@ -114,17 +114,17 @@ func TestDocument_honorsCacheLifetime(t *testing.T) {
 	d := o.newCache()
 	o.checkGet(t, "first", d.get, 1, 1)
 	o.now = o.now.Add(5 * time.Minute)
-	o.checkGet(t, "just good", d.get, 1, 0)
+	o.checkGet(t, "at the end of the lifetime", d.get, 1, 0)
 	o.now, o.ttl, o.value = o.now.Add(time.Second), 5*time.Hour, 2
-	o.checkGet(t, "over", d.get, 2, 1)
+	o.checkGet(t, "after the lifetime", d.get, 2, 1)
 	o.now = o.now.Add(4 * time.Hour)
-	o.checkGet(t, "good for longer than usual", d.get, 2, 0)
+	o.checkGet(t, "lifetime longer than the default", d.get, 2, 0)
 	refresh := func(ctx context.Context) (int, error) { return 2, d.refresh(ctx, time.Minute, 59*time.Minute) }
-	o.checkGet(t, "the job goes by it", refresh, 2, 0)
+	o.checkGet(t, "refresh honors the lifetime", refresh, 2, 0)
 	o.now, o.ttl = o.now.Add(time.Minute), 0
-	o.checkGet(t, "it would be over before the next turn", refresh, 2, 1)
+	o.checkGet(t, "copy would expire before the next refresh", refresh, 2, 1)
 	o.now = o.now.Add(time.Minute)
-	o.checkGet(t, "the provider says nothing any more", refresh, 2, 1)
+	o.checkGet(t, "provider no longer specifies a lifetime", refresh, 2, 1)
 }
 
 // Another node's copy in the ledger is used instead of fetching while it is fresh. After a failed fetch, it is used
@@ -141,33 +141,33 @@ func TestDocument_usesLedgerCopy(t *testing.T) {
 	}{
 		{"fresh", copyAged("2", time.Minute, 0), false, 2, 0},
 		{"stale", copyAged("2", 61*time.Minute, 0), false, 1, 1},
-		{"said to be good for longer", copyAged("2", 61*time.Minute, 2*time.Hour), false, 2, 0},
-		{"said to be good for less", copyAged("2", 6*time.Minute, 5*time.Minute), false, 1, 1},
+		{"lifetime longer than the default", copyAged("2", 61*time.Minute, 2*time.Hour), false, 2, 0},
+		{"lifetime shorter than the default", copyAged("2", 6*time.Minute, 5*time.Minute), false, 1, 1},
 		{"the provider is down", copyAged("2", 9*time.Hour, 0), true, 2, 1},
 		{"too old", copyAged("2", 11*time.Hour, 0), true, 0, 1},
-		{"not acceptable", copyAged("x", time.Minute, 0), true, 0, 1},
-		{"nothing there", rawDocument{}, true, 0, 1},
+		{"invalid copy", copyAged("x", time.Minute, 0), true, 0, 1},
+		{"no copy", rawDocument{}, true, 0, 1},
 	} {
 		o := &fakeSource{now: now, value: 1, down: test.down, stored: test.stored}
 		o.checkGet(t, test.name, o.newCache().get, test.want, test.fetches)
 	}
 	o := &fakeSource{now: now, value: 1, stored: copyAged("9", 20*time.Hour, 0)}
 	d := o.newCache()
-	o.checkGet(t, "nothing of use in the ledger", d.get, 1, 1)
+	o.checkGet(t, "no usable copy in the ledger", d.get, 1, 1)
 	o.now, o.down, o.stored = now.Add(time.Minute), true, rawDocument{"3", now.Add(30 * time.Second), 0}
 	o.checkGet(t, "another node has a newer copy", d.getNewer, 3, 1)
 	if err := d.refresh(t.Context(), time.Second, 0); err == nil {
-		t.Error("a refresh that failed looks well")
+		t.Error("a failed refresh returned no error")
 	}
 	o.down, o.value = false, 4
 	if err := d.refresh(t.Context(), time.Hour, 0); err != nil || o.saved[len(o.saved)-1] != ">1" {
-		t.Errorf("a copy that is young was renewed: %v, %v", err, o.saved)
+		t.Errorf("a recent copy was fetched again: %v, %v", err, o.saved)
 	}
 	o.now, o.stored = o.now.Add(time.Minute), rawDocument{"5", o.now, 0}
 	if err := d.refresh(t.Context(), 65*time.Second, 0); err != nil || o.saved[len(o.saved)-1] != ">1" {
-		t.Errorf("a job that has just begun asks for what another had: %v, %v", err, o.saved)
+		t.Errorf("refresh fetched although the ledger has a recent copy: %v, %v", err, o.saved)
 	}
-	o.checkGet(t, "the other's copy serves", d.get, 5, 0)
+	o.checkGet(t, "the other node's copy is served", d.get, 5, 0)
 	if err := d.refresh(t.Context(), time.Second, 0); err != nil || o.saved[len(o.saved)-1] != "5>4" {
 		t.Errorf("%v, %v", err, o.saved)
 	}
@@ -185,11 +185,11 @@ func TestDocument_syncsFromLedger(t *testing.T) {
 		return 0, errors.New("nothing newer")
 	}
 	o.stored = rawDocument{"2", o.now, 0}
-	o.checkGet(t, "as old", syncFromLedger, 0, 0)
+	o.checkGet(t, "same age", syncFromLedger, 0, 0)
 	o.stored.fetched = o.now.Add(time.Second)
 	o.checkGet(t, "newer", syncFromLedger, 2, 0)
 	o.checkGet(t, "again", syncFromLedger, 0, 0)
-	o.checkGet(t, "it serves", d.get, 2, 0)
+	o.checkGet(t, "get returns the ledger's copy", d.get, 2, 0)
 }
 
 func TestDocument_concurrentCallersShareOneFetch(t *testing.T) {
@@ -218,10 +218,10 @@ func TestDocument_concurrentCallersShareOneFetch(t *testing.T) {
 	select {
 	case <-started:
 	case <-time.After(10 * time.Second):
-		t.Fatal("nobody asks")
+		t.Fatal("timed out waiting for the fetch to start")
 	}
 	if _, err := d.get(canceled); !errors.Is(err, context.Canceled) {
-		t.Errorf("who waits does not notice that its caller has gone: %v", err)
+		t.Errorf("waiting with a canceled context: got %v, want context.Canceled", err)
 	}
 	close(release)
 	wg.Wait()
@@ -246,13 +246,13 @@ func TestDocument_concurrentCallersShareOneFailure(t *testing.T) {
 		wg.Go(func() {
 			waiting.Add(1)
 			if _, err := d.get(t.Context()); err == nil {
-				t.Error("a document came out of nowhere")
+				t.Error("get succeeded although the fetch failed")
 			}
 		})
 	}
 	for deadline := time.Now().Add(10 * time.Second); waiting.Load() < 50 || fetches.Load() == 0; runtime.Gosched() {
 		if time.Now().After(deadline) {
-			t.Fatalf("%d wait, %d fetches", waiting.Load(), fetches.Load())
+			t.Fatalf("timed out with %d callers waiting and %d fetches", waiting.Load(), fetches.Load())
 		}
 	}
 	close(release)

@@ -72,7 +72,7 @@ func parseTokenResponse(resp *response) (Tokens, error) {
 	}
 	tokens := Tokens{ID: member("id_token"), Access: member("access_token")}
 	if !ok {
-		return Tokens{}, resp.toError(InvalidResponse, errors.New("no tokens"))
+		return Tokens{}, resp.toError(InvalidResponse, errors.New("response contains no tokens"))
 	}
 	return tokens, nil
 }

@@ -20,7 +20,7 @@ func TestExchange_parsesTokenResponses(t *testing.T) {
 	var contentType, body string
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if id, secret, ok := r.BasicAuth(); !ok || id != "the+client" || secret != "s%26cret" || r.FormValue("code") != "c" || r.FormValue("code_verifier") != "v" {
-			t.Errorf("asked with %q %q %v", id, secret, r.Form)
+			t.Errorf("unexpected token request: %q %q %v", id, secret, r.Form)
 		}
 		w.Header().Set("Content-Type", contentType)
 		w.WriteHeader(status)
@@ -37,22 +37,22 @@ func TestExchange_parsesTokenResponses(t *testing.T) {
 		trouble           ErrorKind
 		code              string
 	}{
-		{"as it should be", 200, "application/json", good, Tokens{"i", "a"}, 0, ""},
+		{"standard response", 200, "application/json", good, Tokens{"i", "a"}, 0, ""},
 		{"plain text", 200, "text/plain; charset=ISO-8859-1", good, Tokens{"i", "a"}, 0, ""},
-		{"no label", 200, "", good, Tokens{"i", "a"}, 0, ""},
+		{"no content type", 200, "", good, Tokens{"i", "a"}, 0, ""},
 		{"201", 201, "application/json", good, Tokens{"i", "a"}, 0, ""},
 		{"byte-order mark", 200, "application/json", "\ufeff" + good, Tokens{"i", "a"}, 0, ""},
 		{"no expires_in", 200, "application/json", strings.Replace(good, "3600", `""`, 1), Tokens{"i", "a"}, 0, ""},
 		{"decimals", 200, "application/json", strings.Replace(good, "3600", "3599.97", 1), Tokens{"i", "a"}, 0, ""},
 		{"ID token only", 200, "application/json", `{"id_token":"i"}`, Tokens{"i", ""}, 0, ""},
 		{"no ID token", 200, "application/json", `{"access_token":"a","id_token":null}`, Tokens{"", "a"}, 0, ""},
-		{"a form", 200, "application/x-www-form-urlencoded", "access_token=a&id_token=i", Tokens{"i", "a"}, 0, ""},
-		{"a page", 200, "text/html", "<html>Sign in</html>", Tokens{}, InvalidResponse, ""},
-		{"nothing", 200, "", "", Tokens{}, InvalidResponse, ""},
-		{"too much", 200, "application/json", strings.Repeat(" ", maxTokenResponse+1), Tokens{}, InvalidResponse, ""},
+		{"form-encoded response", 200, "application/x-www-form-urlencoded", "access_token=a&id_token=i", Tokens{"i", "a"}, 0, ""},
+		{"HTML page", 200, "text/html", "<html>Sign in</html>", Tokens{}, InvalidResponse, ""},
+		{"empty body", 200, "", "", Tokens{}, InvalidResponse, ""},
+		{"body too large", 200, "application/json", strings.Repeat(" ", maxTokenResponse+1), Tokens{}, InvalidResponse, ""},
 		{"an error in plain text", 401, "text/plain", `{"error":"invalid_client"}`, Tokens{}, Rejected, "invalid_client"},
-		{"an error as a success", 200, "application/json", `{"error":"invalid_grant"}`, Tokens{}, Rejected, "invalid_grant"},
-		{"an error without a word", 401, "text/html", "<h1>401</h1>", Tokens{}, Rejected, ""},
+		{"an error with status 200", 200, "application/json", `{"error":"invalid_grant"}`, Tokens{}, Rejected, "invalid_grant"},
+		{"an error without an error code", 401, "text/html", "<h1>401</h1>", Tokens{}, Rejected, ""},
 		{"too many requests", 429, "application/json", `{"error":"slow_down"}`, Tokens{}, Unavailable, "slow_down"},
 		{"unavailable", 503, "text/html", "<h1>503</h1>", Tokens{}, Unavailable, ""},
 		{"a redirect", 307, "", "", Tokens{}, Rejected, ""},
@@ -90,7 +90,7 @@ func TestError_logsOnlyResponseMetadata(t *testing.T) {
 		}
 	}
 	if attrs := (&Error{}).LogAttrs(); attrs != nil {
-		t.Errorf("no answer measures %v", attrs)
+		t.Errorf("got attributes %v for an error without a response", attrs)
 	}
 }
 
@@ -111,7 +111,7 @@ func TestReadMetadata(t *testing.T) {
 		}
 	}
 	if _, err := decodeMetadata([]byte("<html>")); err == nil {
-		t.Error("a page is a document")
+		t.Error("an HTML page was accepted as a discovery document")
 	}
 }
 
@@ -122,7 +122,7 @@ func FuzzTokensOf(f *testing.F) {
 	f.Fuzz(func(t *testing.T, status int, body []byte) {
 		tokens, err := parseTokenResponse(&response{status: status, body: body})
 		if err != nil && tokens != (Tokens{}) {
-			t.Errorf("%+v beside %v", tokens, err)
+			t.Errorf("got tokens %+v together with error %v", tokens, err)
 		}
 	})
 }
@@ -131,6 +131,6 @@ func FuzzTokensOf(f *testing.F) {
 // resent, which happens after one second, and that storing a document waits long enough for a new leader.
 func TestTimeouts_allowForRetries(t *testing.T) {
 	if renewTimeout < 3*time.Second || storeTimeout < 10*time.Second {
-		t.Error("patience ends before the first retry of what it waits for")
+		t.Error("a timeout expires before the first retry of its operation")
 	}
 }

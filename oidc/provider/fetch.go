@@ -37,7 +37,7 @@ const (
 	endpointUserinfo  endpoint = "userinfo"
 )
 
-var errTooLarge = errors.New("the provider's answer is too large")
+var errTooLarge = errors.New("the identity provider's response is too large")
 
 // fetcher sends requests to identity providers. It limits response sizes, records metrics, and requires absolute HTTPS
 // URLs.
@@ -55,7 +55,7 @@ func (f *fetcher) validateEndpoint(address string) error {
 		return errors.New("endpoint is not an absolute URL")
 	}
 	if u.Scheme != "https" && (u.Scheme != "http" || !f.allowHTTP) {
-		return errors.New("endpoint is not https")
+		return errors.New("endpoint URL must use https")
 	}
 	return nil
 }

@@ -38,7 +38,7 @@ func TestCacheLifetime_followsCacheHeaders(t *testing.T) {
 			header.Set("Age", c.age)
 		}
 		if got := cacheLifetime(header); got != c.want {
-			t.Errorf("%q of age %q: %v, want %v", c.control, c.age, got, c.want)
+			t.Errorf("Cache-Control %q, Age %q: got %v, want %v", c.control, c.age, got, c.want)
 		}
 	}
 }

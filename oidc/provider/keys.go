@@ -68,7 +68,7 @@ func parseKeys(body []byte) ([]verificationKey, error) {
 		Keys []json.RawMessage `json:"keys"`
 	}
 	if err := json.Unmarshal(body, &set); err != nil {
-		return nil, errors.New("not a key set")
+		return nil, errors.New("invalid JSON Web Key Set")
 	}
 	if len(set.Keys) > maxKeys {
 		return nil, errors.New("too many keys")
@@ -157,7 +157,7 @@ func (k *verificationKey) matches(alg, id string) bool {
 	return true
 }
 
-var errSignature = errors.New("no key of the provider made this signature")
+var errSignature = errors.New("the signature does not match any of the identity provider's keys")
 
 // KeySet implements gooidc.KeySet for verifying a single token.
 type KeySet struct {

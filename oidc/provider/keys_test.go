@@ -96,7 +96,7 @@ func TestParseKeys(t *testing.T) {
 		{2, "ES256", "ec", true}, {2, "ES384", "ec", false}, {3, "EdDSA", "ed", true}, {3, "ES256", "ed", false},
 	} {
 		if got := keys[test.key].matches(test.alg, test.id); got != test.want {
-			t.Errorf("%s fits %s %q: %v", keys[test.key].id, test.alg, test.id, got)
+			t.Errorf("key %s matches algorithm %s and key ID %q: got %v", keys[test.key].id, test.alg, test.id, got)
 		}
 	}
 }
@@ -116,12 +116,12 @@ func TestParseKeys_ignoresInvalidCertificate(t *testing.T) {
 	}
 	negative := bytes.Replace(der, serial, append([]byte{0xfa}, serial[1:]...), 1)
 	for name, extra := range map[string]map[string]any{
-		"good":          {"x5c": []string{base64.StdEncoding.EncodeToString(der)}},
-		"negative":      {"x5c": []string{base64.StdEncoding.EncodeToString(negative)}},
-		"no base64":     {"x5c": []string{"-----BEGIN CERTIFICATE-----"}},
-		"no list":       {"x5c": base64.StdEncoding.EncodeToString(der)},
-		"odd print":     {"x5t": "AB:CD"},
-		"key_ops, text": {"key_ops": "verify"},
+		"good":                {"x5c": []string{base64.StdEncoding.EncodeToString(der)}},
+		"negative":            {"x5c": []string{base64.StdEncoding.EncodeToString(negative)}},
+		"not base64":          {"x5c": []string{"-----BEGIN CERTIFICATE-----"}},
+		"not a list":          {"x5c": base64.StdEncoding.EncodeToString(der)},
+		"invalid thumbprint":  {"x5t": "AB:CD"},
+		"key_ops as a string": {"key_ops": "verify"},
 	} {
 		body, err := json.Marshal(map[string]any{"keys": []json.RawMessage{marshalJWK(t, key.Public(), "1", "RS256", "sig", extra)}})
 		if err != nil {

@@ -18,16 +18,16 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 	m := &Metrics{
 		latency: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Name:    "domicile_idp_request_seconds",
-			Help:    "Time that identity providers take to answer, by endpoint.",
+			Help:    "Duration of requests to identity providers, by endpoint.",
 			Buckets: []float64{.01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10},
 		}, []string{"endpoint"}),
 		refreshes: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "domicile_oidc_provider_refreshes_total",
-			Help: "Identity providers asked for their documents in the background, by outcome: ok or failed.",
+			Help: "Number of background refreshes of an identity provider's discovery document and keys, by outcome: ok or failed.",
 		}, []string{"outcome"}),
 		moved: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "domicile_oidc_endpoints_moved_total",
-			Help: "Discovery documents that name another host for an endpoint than the one before.",
+			Help: "Number of discovery documents in which an endpoint has moved to a different host.",
 		}),
 	}
 	for _, result := range []string{"ok", "failed"} {

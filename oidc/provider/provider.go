@@ -40,7 +40,7 @@ type Metadata struct {
 func decodeMetadata(text []byte) (*Metadata, error) {
 	var members map[string]json.RawMessage
 	if err := json.Unmarshal(text, &members); err != nil || members == nil {
-		return nil, errors.New("not a discovery document")
+		return nil, errors.New("the discovery document is not a JSON object")
 	}
 	meta := new(Metadata)
 	for name, dst := range map[string]any{

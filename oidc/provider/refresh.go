@@ -53,7 +53,7 @@ func (c *Client) Refresh(ctx context.Context) error {
 	}
 	wg.Wait()
 	if n := failed.Load(); n > 0 {
-		return fmt.Errorf("%d of %d identity providers did not answer", n, len(issuers))
+		return fmt.Errorf("%d of %d identity providers did not respond", n, len(issuers))
 	}
 	return ctx.Err()
 }

@@ -85,7 +85,7 @@ func (s *ledgerStore) logMovedEndpoints(ctx context.Context, issuer string, old,
 		endpoints = append(endpoints, move.Endpoint)
 	}
 	s.metrics.moved.Inc()
-	s.logger.WarnContext(ctx, "endpoints of an identity provider have moved to another host",
+	s.logger.WarnContext(ctx, "identity provider endpoints moved to another host",
 		slog.Any("endpoints", endpoints), slog.Any("connections", connectionIDs(view, issuer)))
 }
 
@@ -161,7 +161,7 @@ func (s *ledgerStore) write(ctx context.Context, doc pendingDocument) {
 	defer cancel()
 	err := s.writeWithRetry(ctx, doc)
 	if err != nil && ctx.Err() == nil {
-		s.logger.WarnContext(ctx, "a provider's document was not kept", slog.Any("error", err))
+		s.logger.WarnContext(ctx, "failed to store an identity provider's document", slog.Any("error", err))
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -40,26 +40,26 @@ func TestLedgerStore_limitsQueue(t *testing.T) {
 		store.enqueue(t.Context(), documentKey{"one", directory.ProviderMetadata}, doc)
 	}
 	if len(store.queue) != 1 {
-		t.Errorf("%d wait", len(store.queue))
+		t.Errorf("%d documents are queued, want 1", len(store.queue))
 	}
 	store.enqueue(t.Context(), documentKey{"large", directory.ProviderKeys}, rawDocument{strings.Repeat("x", directory.MaxProviderDocument+1), ledger.Now(), 0})
 	if len(store.queue) != 1 {
-		t.Error("a document that the ledger does not take waits")
+		t.Error("a document that is too large for the ledger was queued")
 	}
 	for i := range 2 * storeQueueSize {
 		store.enqueue(t.Context(), documentKey{fmt.Sprint(i), directory.ProviderKeys}, doc)
 	}
 	if len(store.queue) != storeQueueSize || len(store.pending) != storeQueueSize {
-		t.Errorf("%d wait, %d are noted", len(store.queue), len(store.pending))
+		t.Errorf("%d documents are queued and %d are marked as pending", len(store.queue), len(store.pending))
 	}
 	store.flush(t.Context())
 	if len(store.pending) != 0 {
-		t.Errorf("%d are noted after all were written", len(store.pending))
+		t.Errorf("%d documents are still marked as pending after the flush", len(store.pending))
 	}
 	ledger.SetUnavailable(true)
 	store.enqueue(t.Context(), documentKey{"cut off", directory.ProviderKeys}, doc)
 	if len(store.queue) != 0 {
-		t.Error("a node that is cut off writes")
+		t.Error("a node that is cut off queued a document")
 	}
 }
 
@@ -94,6 +94,6 @@ func TestLedgerStore_keepsNewerDocument(t *testing.T) {
 	one.enqueue(t.Context(), key, first) // the older document arrives late
 	one.flush(t.Context())
 	if current, _ := ledger.FSM.View().Provider(issuer); current.Version != p.Version {
-		t.Errorf("an older document took the newer one's place: %+v", current)
+		t.Errorf("an older document replaced the newer one: %+v", current)
 	}
 }

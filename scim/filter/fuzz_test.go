@@ -74,14 +74,14 @@ func checkRoundTrip(t *testing.T, rt *schema.ResourceType, n Node, objects []sch
 		lexer: lexer{text: text, scimType: schema.InvalidFilter, label: "filter"}}
 	reparsed, err := lax.parseOr()
 	if err != nil || !lax.atEnd() {
-		t.Fatalf("%s does not read back: %v", text, err)
+		t.Fatalf("cannot parse the canonical form %s: %v", text, err)
 	}
 	if reparsed.String() != text {
 		t.Fatalf("%s became %s", text, reparsed)
 	}
 	for _, o := range objects {
 		if Match(n, o) != Match(reparsed, o) {
-			t.Fatalf("%s means something else when it is read back, on %v", text, o)
+			t.Fatalf("%s matches differently after a round trip, on %v", text, o)
 		}
 	}
 }

@@ -42,7 +42,7 @@ func (l *lexer) validate() error {
 		return schema.NewError(l.scimType, "", "%s is not valid UTF-8", l.label)
 	}
 	if at := strings.IndexFunc(l.text, func(c rune) bool { return c < ' ' && c != '\t' }); at >= 0 {
-		return l.errorfAt(at, "a control character")
+		return l.errorfAt(at, "unexpected control character")
 	}
 	return nil
 }

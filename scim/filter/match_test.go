@@ -133,7 +133,7 @@ func TestSort(t *testing.T) {
 	}
 	s, _ := ParseSort(rt, "meta.created", "descending")
 	if s.String() != "meta.created descending" || s.Attribute() != "meta" || s.IsZero() || !(Sort{}).IsZero() || (Sort{}).String() != "" {
-		t.Error("Sort")
+		t.Error("wrong result from String, Attribute or IsZero")
 	}
 }
 

@@ -55,7 +55,7 @@ func (p *parser) parseFilter() (Node, error) {
 	}
 	p.skipSpace()
 	if !p.atEnd() {
-		return nil, p.errorf("and, or, or the end is expected, not %s", schema.Quote(p.text[p.pos:]))
+		return nil, p.errorf("expected and, or, or the end of the filter, but found %s", schema.Quote(p.text[p.pos:]))
 	}
 	return n, nil
 }
@@ -135,9 +135,9 @@ func (p *parser) parseGroup(closing byte, inner func() (Node, error)) (Node, err
 		return n, nil
 	}
 	if p.atEnd() {
-		return nil, p.errorfAt(opened, "%q is not closed", p.text[opened:opened+1])
+		return nil, p.errorfAt(opened, "unterminated key in %q", p.text[opened:opened+1])
 	}
-	return nil, p.errorf("%q, and or or is expected, not %s", string(closing), schema.Quote(p.text[p.pos:]))
+	return nil, p.errorf("expected %q or a logical operator (and, or), but found %s", string(closing), schema.Quote(p.text[p.pos:]))
 }
 
 func (p *parser) parseTerm() (Node, error) {
@@ -182,7 +182,7 @@ func (p *parser) resolve(start int, name string) (schema.Ref, error) {
 			continue
 		}
 		if isSecret(ref) {
-			return schema.Ref{}, schema.NewError(schema.Sensitive, ref.String(), "%s cannot be filtered by, as it is secret", ref)
+			return schema.Ref{}, schema.NewError(schema.Sensitive, ref.String(), "cannot filter by %s because it is a secret attribute", ref)
 		}
 		return ref, nil
 	}
@@ -215,7 +215,7 @@ func (p *parser) elementAttribute(a *schema.Attribute, name string) *schema.Attr
 // closing bracket, if there is one, which applies to the same element.
 func (p *parser) parseValuePath(start int, ref schema.Ref) (Node, error) {
 	if p.element != nil || ref.Sub != nil {
-		return nil, p.errorfAt(p.pos-1, "brackets may only follow an attribute, and not within brackets")
+		return nil, p.errorfAt(p.pos-1, "brackets must follow a top-level attribute and cannot be nested")
 	}
 	n, err := p.parseValueFilter(ref.Attr)
 	if err != nil {
@@ -233,7 +233,7 @@ func (p *parser) parseValuePath(start int, ref schema.Ref) (Node, error) {
 		return ValuePath{Ref: ref, Filter: n}, nil
 	}
 	if !p.Tolerate(schema.SubAttributeAfterFilter, ref.String()) {
-		return nil, p.errorfAt(after, "a filter may not go on after brackets; put the condition within them")
+		return nil, p.errorfAt(after, "a comparison cannot follow the brackets; move it inside them")
 	}
 	condition, err := p.parseComparison(start, schema.Ref{Attr: sub})
 	if err != nil {
@@ -293,7 +293,7 @@ func (p *parser) fullName(ref schema.Ref) string {
 func (p *parser) parseOperand(ref schema.Ref) (v any, text string, err error) {
 	start := p.pos
 	if p.atEnd() {
-		return nil, "", p.errorf("a value is expected, but the text ends")
+		return nil, "", p.errorf("a value is expected, but the input ends here")
 	}
 	if p.text[p.pos] == '"' {
 		return p.scanString()
@@ -310,7 +310,7 @@ func (p *parser) parseOperand(ref schema.Ref) (v any, text string, err error) {
 	text = p.text[start:p.pos]
 	switch text {
 	case "":
-		return nil, "", p.errorf("a value is expected")
+		return nil, "", p.errorf("expected a value")
 	case "true":
 		return true, text, nil
 	case "false":
@@ -346,7 +346,7 @@ func (p *parser) newComparison(ref schema.Ref, op Op, v any, text string) (Node,
 	n := Compare{Ref: ref, Op: op, Value: v}
 	if v == nil {
 		if op != Eq && op != Ne {
-			return nil, errors.New("null can only be compared by eq and ne")
+			return nil, errors.New("null can only be compared with eq or ne")
 		}
 		return n, nil
 	}
@@ -359,22 +359,22 @@ func (p *parser) newComparison(ref schema.Ref, op Op, v any, text string) (Node,
 			n.Value = number
 		}
 		if _, ok := n.Value.(json.Number); !ok || op.IsSubstring() {
-			return nil, errors.New(ref.String() + " is a number; compare it with a number, by eq, ne, gt, ge, lt or le")
+			return nil, errors.New(ref.String() + " is a number; compare it with a number, using eq, ne, gt, ge, lt or le")
 		}
 		return n, nil
 	case schema.TypeBinary:
 		if op.isOrdering() {
-			return nil, errors.New(ref.String() + " is binary and has no order")
+			return nil, errors.New(ref.String() + " is binary and does not support gt, ge, lt or le")
 		}
 	}
 	if _, ok := v.(string); !ok && !p.Tolerate(schema.UnquotedLiteral, p.fullName(ref)) {
-		return nil, errors.New(ref.String() + " is text; its value must be in double quotes")
+		return nil, errors.New(ref.String() + " is a string; its value must be in double quotes")
 	}
 	n.setString(text)
 	if a.Type == schema.TypeDateTime && !op.IsSubstring() {
 		at, ok := schema.ParseTime(text)
 		if !ok {
-			return nil, errors.New(ref.String() + " is a date and time; write it as in 2026-01-31T12:00:00Z")
+			return nil, errors.New(ref.String() + " is a date and time; use the format 2026-01-31T12:00:00Z")
 		}
 		normalized, isExact := schema.FormatTime(text, at)
 		if !isExact {
@@ -388,7 +388,7 @@ func (p *parser) newComparison(ref schema.Ref, op Op, v any, text string) (Node,
 
 func (p *parser) checkBooleanComparison(n Compare) (Node, error) {
 	if n.Op != Eq && n.Op != Ne {
-		return nil, errors.New(n.Ref.String() + " is a boolean; it has eq, ne and pr only")
+		return nil, errors.New(n.Ref.String() + " is a boolean and only supports eq, ne and pr")
 	}
 	if text, ok := n.Value.(string); ok {
 		if b, ok := schema.ParseBool(text); ok && p.Tolerate(schema.TextForBoolean, p.fullName(n.Ref)) {

@@ -25,7 +25,7 @@ func scimType(err error) string {
 func TestParse(t *testing.T) {
 	tests := []struct{ name, text, want string }{
 		{"plain", `userName eq "a"`, `userName eq "a"`},
-		{"letter case", `USERNAME Eq "a" AND Active EQ true`, `userName eq "a" and active eq true`},
+		{"mixed case", `USERNAME Eq "a" AND Active EQ true`, `userName eq "a" and active eq true`},
 		{"precedence", `title pr or userName eq "a" and not (active eq true)`, `title pr or userName eq "a" and not (active eq true)`},
 		{"grouping", `(title pr or userName eq "a") and active eq true`, `(title pr or userName eq "a") and active eq true`},
 		{"needless grouping", `((title pr))`, `title pr`},
@@ -44,12 +44,12 @@ func TestParse(t *testing.T) {
 		{"null", `title eq null`, `title eq null`},
 		{"unquoted", `externalId eq 3fa8-11 and userName sw J`, `externalId eq "3fa8-11" and userName sw "J"`},
 		{"unquoted in brackets", `emails[type eq work]`, `emails[type eq "work"]`},
-		{"number for text", `externalId eq 007 or externalId eq 7`, `externalId eq "007" or externalId eq "7"`},
-		{"word for text", `userName eq true`, `userName eq "true"`},
-		{"text for boolean", `roles[primary eq "True"]`, `roles[primary eq true]`},
+		{"number for a string", `externalId eq 007 or externalId eq 7`, `externalId eq "007" or externalId eq "7"`},
+		{"keyword for a string", `userName eq true`, `userName eq "true"`},
+		{"string for a boolean", `roles[primary eq "True"]`, `roles[primary eq true]`},
 		{"date", `meta.lastModified ge "2011-05-13T04:42:34+02:00"`, `meta.lastModified ge "2011-05-13T04:42:34+02:00"`},
 		{"date as text", `meta.created sw "2011-05"`, `meta.created sw "2011-05"`},
-		{"attribute that starts like a word", `not (nickName pr)`, `not (nickName pr)`},
+		{"attribute that starts like a keyword", `not (nickName pr)`, `not (nickName pr)`},
 	}
 	rt := schema.User()
 	for _, test := range tests {
@@ -82,8 +82,8 @@ func TestParse_errors(t *testing.T) {
 		{"unterminated escape", `userName eq "a\`, "not closed"},
 		{"bad escape", `userName eq "a\q"`, "escapes"},
 		{"order of booleans", `active gt true`, "boolean"},
-		{"part of a boolean", `active co true`, "boolean"},
-		{"word for boolean", `active eq "perhaps"`, "true or false"},
+		{"substring of a boolean", `active co true`, "boolean"},
+		{"word for boolean", `active eq "perhaps"`, "only active (true) or deactivated (false) users"},
 		{"order of binaries", `x509Certificates.value gt "a"`, "binary"},
 		{"bad date", `meta.created gt "yesterday"`, "date"},
 		{"order of null", `title gt null`, "null"},
@@ -140,13 +140,13 @@ func TestParseRoot(t *testing.T) {
 	group := schema.Object{"displayName": "abc"}
 	user := schema.Object{"userName": "abc"}
 	if !Match(nodes[0], user) || !Match(nodes[1], group) || Match(nodes[1], schema.Object{"displayName": "x"}) {
-		t.Error("root filter")
+		t.Error("the root filter matched the wrong resources")
 	}
 	if nodes, _, err = ParseRoot(types, `userName ne "x"`, schema.Interop()); err != nil || !Match(nodes[1], group) {
-		t.Errorf("an attribute of another type has no value: %v", err)
+		t.Errorf("an attribute of another type must be treated as missing: %v", err)
 	}
 	if _, _, err = ParseRoot(types, `nope eq "x"`, schema.Interop()); scimType(err) != schema.InvalidFilter {
-		t.Errorf("unknown everywhere: %v", err)
+		t.Errorf("attribute that no type has: %v", err)
 	}
 	if len(types) != 2 || types[0].Name != "User" || types[1].Name != "Group" {
 		t.Error("the list of types was changed")

@@ -56,7 +56,7 @@ func (p *parser) parsePath(rt *schema.ResourceType) (Path, error) {
 		}
 	}
 	if !p.atEnd() {
-		return Path{}, p.errorf("the end is expected, not %s", schema.Quote(p.text[p.pos:]))
+		return Path{}, p.errorf("expected the end of the path, but found %s", schema.Quote(p.text[p.pos:]))
 	}
 	return path, nil
 }

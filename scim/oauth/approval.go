@@ -42,7 +42,7 @@ func (s *Service) Approve(ctx context.Context, call api.Call, _ api.None) (api.S
 	}
 	client, ok := view.SCIMClient(directory.SCIMClientID(call.ID))
 	if !ok || client.Organization != directory.OrganizationID(call.Organization) {
-		return api.ScimClientApproval{}, directory.Errorf(directory.KindNotFound, "", "there is no OAuth client %q", call.ID)
+		return api.ScimClientApproval{}, directory.Errorf(directory.KindNotFound, "", "OAuth client %q not found", call.ID)
 	}
 	if len(client.RedirectURIs) == 0 {
 		return api.ScimClientApproval{}, directory.Errorf(directory.KindConflict, "redirect_uris",

@@ -57,7 +57,7 @@ func (s *Service) Authorize(ctx context.Context, values url.Values) (q *ConsentR
 
 // ErrApproval means that an approval code was rejected. The user can enter another one.
 var ErrApproval = directory.Errorf(directory.KindForbidden, FieldApproval,
-	"this approval code is not accepted: it is of another client, was used before, or is older than %d minutes", int(ApprovalTTL.Minutes()))
+	"this approval code is not valid: it belongs to another client, has already been used, or is older than %d minutes", int(ApprovalTTL.Minutes()))
 
 // Decide completes an authorization request with the user's decision, and returns the URL that delivers the
 // authorization code to the client. If the user denied the request, it returns an access_denied error with Redirect
@@ -96,7 +96,7 @@ func (s *Service) validateAuthorization(view *state.View, values url.Values) (*C
 	}
 	client, ok := view.SCIMClient(directory.SCIMClientID(values.Get("client_id")))
 	if !ok {
-		return nil, authserver.NewError(authserver.CodeInvalidClient, "there is no client with this client_id in this region")
+		return nil, authserver.NewError(authserver.CodeInvalidClient, "no client with this client_id exists in this region")
 	}
 	redirect, err := resolveRedirectURI(client, values.Get("redirect_uri"))
 	if err != nil {
@@ -133,11 +133,11 @@ func resolveRedirectURI(c *directory.SCIMClient, uri string) (*url.URL, error) {
 		uri = c.RedirectURIs[0]
 	}
 	if !c.HasRedirectURI(uri) {
-		return nil, authserver.NewError(authserver.CodeInvalidRequest, "redirect_uri is not one of those that were registered for this client")
+		return nil, authserver.NewError(authserver.CodeInvalidRequest, "redirect_uri is not registered for this client")
 	}
 	parsed, err := url.Parse(uri)
 	if err != nil {
-		return nil, authserver.NewError(authserver.CodeInvalidRequest, "redirect_uri is no address")
+		return nil, authserver.NewError(authserver.CodeInvalidRequest, "redirect_uri is not a valid URL")
 	}
 	return parsed, nil
 }
@@ -156,7 +156,7 @@ func validateResponseTypeAndPKCE(values url.Values) *authserver.Error {
 		return authserver.NewError(authserver.CodeInvalidRequest, "code_challenge_method must be S256")
 	}
 	if raw, err := base64.RawURLEncoding.Strict().DecodeString(challenge); err != nil || len(raw) != challengeSize {
-		return authserver.NewError(authserver.CodeInvalidRequest, "code_challenge must be a SHA-256 in base64url: 43 characters")
+		return authserver.NewError(authserver.CodeInvalidRequest, "code_challenge must be a base64url-encoded SHA-256 hash (43 characters)")
 	}
 	return nil
 }

@@ -14,7 +14,7 @@ func authenticateClient(view *state.View, r *authserver.Request) (*directory.SCI
 	case err != nil:
 		return nil, err
 	case id == "" || secret == "":
-		return nil, authserver.NewError(authserver.CodeInvalidClient, "send the client's id and secret, by HTTP Basic or as client_id and client_secret")
+		return nil, authserver.NewError(authserver.CodeInvalidClient, "send the client ID and secret with HTTP Basic authentication, or as client_id and client_secret")
 	}
 	client, ok := view.SCIMClient(directory.SCIMClientID(id))
 	if !ok || !seal.EqualHash(client.SecretHash, seal.HashToken(secret)) {
@@ -28,7 +28,7 @@ func authenticateClient(view *state.View, r *authserver.Request) (*directory.SCI
 func checkSCIMEnabled(view *state.View, org directory.OrganizationID) *authserver.Error {
 	d, ok := view.Organization(org)
 	if !ok {
-		return authserver.NewError(authserver.CodeUnauthorizedClient, "the organization is gone")
+		return authserver.NewError(authserver.CodeUnauthorizedClient, "the organization no longer exists")
 	}
 	o := d.Record()
 	switch view.Settings().SCIMBlockOf(o) { // a pause is not an error, because the tokens work again afterwards

@@ -50,7 +50,7 @@ func (h *harness) approve() string {
 		h.t.Fatal(err)
 	}
 	if lifetime := approval.Expires.Sub(h.Now()); lifetime <= 0 || lifetime > oauth.ApprovalTTL {
-		h.t.Errorf("the approval lives for %s", lifetime)
+		h.t.Errorf("unexpected approval lifetime %s", lifetime)
 	}
 	return string(approval.Code)
 }
@@ -95,21 +95,21 @@ func TestClientCredentials(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !tokens.Refresh.IsZero() {
-		t.Error("client credentials bought a refresh token")
+		t.Error("the client credentials grant returned a refresh token")
 	}
 	if text := tokens.Access.Reveal(); !strings.HasPrefix(text, "dom_eu_") {
-		t.Errorf("token %q is not one of ours", text)
+		t.Errorf("token %q does not have the region's prefix", text)
 	}
 	row, _ := h.FSM.View().TokenByHash(seal.HashToken(tokens.Access.Reveal()))
 	if row.Organization != acme || row.Kind != directory.TokenAccess || row.Client != daemon || row.Hint == "" {
 		t.Errorf("row %+v", row)
 	}
 	if !h.isValidSCIMToken(tokens.Access) {
-		t.Error("the token opens nothing")
+		t.Error("the new token is not accepted")
 	}
 	h.Advance(oauth.AccessTokenTTL + time.Second)
 	if h.isValidSCIMToken(tokens.Access) {
-		t.Error("the token opens after its life")
+		t.Error("the token is still accepted after it expired")
 	}
 }
 
@@ -121,25 +121,25 @@ func TestClientAuthentication(t *testing.T) {
 		request authserver.Request
 		want    authserver.Code
 	}{
-		"post":             {clientRequest(daemon, grant...), ""},
-		"basic":            {authserver.Request{Authorization: basic("daemon:" + secret), Form: formValues(grant...)}, ""},
-		"encoded basic":    {authserver.Request{Authorization: basic("%64aemon:s3cre%74"), Form: formValues(grant...)}, ""},
-		"scheme's case":    {authserver.Request{Authorization: "bAsIc" + basic("daemon:" + secret)[5:], Form: formValues(grant...)}, ""},
-		"basic and its id": {authserver.Request{Authorization: basic("daemon:" + secret), Form: formValues(append(grant, "client_id", "daemon")...)}, ""},
-		"another's id":     {authserver.Request{Authorization: basic("daemon:" + secret), Form: formValues(append(grant, "client_id", "okta")...)}, authserver.CodeInvalidRequest},
-		"both ways":        {authserver.Request{Authorization: basic("daemon:" + secret), Form: clientRequest(daemon, grant...).Form}, authserver.CodeInvalidRequest},
-		"nobody":           {authserver.Request{Form: formValues(grant...)}, authserver.CodeInvalidClient},
-		"no secret":        {authserver.Request{Form: formValues(append(grant, "client_id", "daemon")...)}, authserver.CodeInvalidClient},
-		"wrong secret":     {authserver.Request{Authorization: basic("daemon:" + secret + "x"), Form: formValues(grant...)}, authserver.CodeInvalidClient},
-		"unknown":          {clientRequest("nobody", grant...), authserver.CodeInvalidClient},
-		"no colon":         {authserver.Request{Authorization: basic("daemon"), Form: formValues(grant...)}, authserver.CodeInvalidClient},
-		"no base64":        {authserver.Request{Authorization: "Basic ?", Form: formValues(grant...)}, authserver.CodeInvalidClient},
-		"bad escape":       {authserver.Request{Authorization: basic("daemon:%zz"), Form: formValues(grant...)}, authserver.CodeInvalidClient},
-		"bearer":           {authserver.Request{Authorization: "Bearer abc", Form: formValues(grant...)}, authserver.CodeInvalidClient},
-		"twice":            {clientRequest(daemon, append(grant, "scope", "a", "scope", "b")...), authserver.CodeInvalidRequest},
-		"no grant":         {clientRequest(daemon), authserver.CodeUnsupportedGrant},
-		"unknown grant":    {clientRequest(daemon, "grant_type", "password"), authserver.CodeUnsupportedGrant},
-		"unknown to anyone before known by": {
+		"post":                           {clientRequest(daemon, grant...), ""},
+		"basic":                          {authserver.Request{Authorization: basic("daemon:" + secret), Form: formValues(grant...)}, ""},
+		"encoded basic":                  {authserver.Request{Authorization: basic("%64aemon:s3cre%74"), Form: formValues(grant...)}, ""},
+		"mixed-case scheme":              {authserver.Request{Authorization: "bAsIc" + basic("daemon:" + secret)[5:], Form: formValues(grant...)}, ""},
+		"basic with matching client_id":  {authserver.Request{Authorization: basic("daemon:" + secret), Form: formValues(append(grant, "client_id", "daemon")...)}, ""},
+		"basic with different client_id": {authserver.Request{Authorization: basic("daemon:" + secret), Form: formValues(append(grant, "client_id", "okta")...)}, authserver.CodeInvalidRequest},
+		"basic and post together":        {authserver.Request{Authorization: basic("daemon:" + secret), Form: clientRequest(daemon, grant...).Form}, authserver.CodeInvalidRequest},
+		"nobody":                         {authserver.Request{Form: formValues(grant...)}, authserver.CodeInvalidClient},
+		"no secret":                      {authserver.Request{Form: formValues(append(grant, "client_id", "daemon")...)}, authserver.CodeInvalidClient},
+		"wrong secret":                   {authserver.Request{Authorization: basic("daemon:" + secret + "x"), Form: formValues(grant...)}, authserver.CodeInvalidClient},
+		"unknown":                        {clientRequest("nobody", grant...), authserver.CodeInvalidClient},
+		"no colon":                       {authserver.Request{Authorization: basic("daemon"), Form: formValues(grant...)}, authserver.CodeInvalidClient},
+		"no base64":                      {authserver.Request{Authorization: "Basic ?", Form: formValues(grant...)}, authserver.CodeInvalidClient},
+		"bad escape":                     {authserver.Request{Authorization: basic("daemon:%zz"), Form: formValues(grant...)}, authserver.CodeInvalidClient},
+		"bearer":                         {authserver.Request{Authorization: "Bearer abc", Form: formValues(grant...)}, authserver.CodeInvalidClient},
+		"twice":                          {clientRequest(daemon, append(grant, "scope", "a", "scope", "b")...), authserver.CodeInvalidRequest},
+		"no grant":                       {clientRequest(daemon), authserver.CodeUnsupportedGrant},
+		"unknown grant":                  {clientRequest(daemon, "grant_type", "password"), authserver.CodeUnsupportedGrant},
+		"client is authenticated before the grant type is checked": {
 			authserver.Request{Form: formValues("grant_type", "password", "client_id", "daemon", "client_secret", "no")}, authserver.CodeInvalidClient,
 		},
 	} {
@@ -164,12 +164,12 @@ func TestService_requiresSCIMEnabled(t *testing.T) {
 		plans  []directory.Plan
 		want   string
 	}{
-		"active":          {change: func(*command.OrganizationFields) {}},
-		"paused":          {change: func(f *command.OrganizationFields) { f.SCIMPaused = true }},
-		"off":             {change: func(f *command.OrganizationFields) { f.SCIM = directory.SCIMOff }, want: "it is off"},
-		"plan without":    {change: func(f *command.OrganizationFields) { f.Plan = "free" }, plans: []directory.Plan{{Name: "free"}}, want: "plan"},
-		"plan with":       {change: func(f *command.OrganizationFields) { f.Plan = "pro" }, plans: []directory.Plan{{Name: "pro", SCIM: true}}},
-		"plan of nothing": {change: func(*command.OrganizationFields) {}, plans: []directory.Plan{{Name: "pro", SCIM: true}}, want: "plan"},
+		"active":            {change: func(*command.OrganizationFields) {}},
+		"paused":            {change: func(f *command.OrganizationFields) { f.SCIMPaused = true }},
+		"off":               {change: func(f *command.OrganizationFields) { f.SCIM = directory.SCIMOff }, want: "it is off"},
+		"plan without SCIM": {change: func(f *command.OrganizationFields) { f.Plan = "free" }, plans: []directory.Plan{{Name: "free"}}, want: "plan"},
+		"plan with SCIM":    {change: func(f *command.OrganizationFields) { f.Plan = "pro" }, plans: []directory.Plan{{Name: "pro", SCIM: true}}},
+		"no plan assigned":  {change: func(*command.OrganizationFields) {}, plans: []directory.Plan{{Name: "pro", SCIM: true}}, want: "plan"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			h := newHarness(t)
@@ -188,7 +188,7 @@ func TestService_requiresSCIMEnabled(t *testing.T) {
 			}
 			for _, err := range []error{tokenErr, pageErr} {
 				if oauthErr := wantCode(t, err, authserver.CodeUnauthorizedClient); !strings.Contains(oauthErr.Detail, c.want) {
-					t.Errorf("detail %q does not say %q", oauthErr.Detail, c.want)
+					t.Errorf("detail %q does not contain %q", oauthErr.Detail, c.want)
 				}
 			}
 			if directory.KindOf(approvalErr) != directory.KindConflict {
@@ -205,7 +205,7 @@ func TestAuthorizationCode(t *testing.T) {
 		t.Fatal(err)
 	}
 	if q.Client != "Client okta" || q.Organization != "The acme company" || q.Redirect.Host != "idp.example" || q.Parameters.Get("state") != "a b&c" {
-		t.Errorf("question %+v", q)
+		t.Errorf("unexpected authorization prompt %+v", q)
 	}
 	values := q.Parameters
 	values.Set(oauth.FieldApproval, " "+h.approve()+"\n")
@@ -216,14 +216,14 @@ func TestAuthorizationCode(t *testing.T) {
 	redirect := mustParseURL(t, location)
 	query := redirect.Query()
 	if redirect.Host != "idp.example" || redirect.Path != "/callback" || query.Get("tenant") != "1" || query.Get("state") != "a b&c" || query.Get("iss") != issuer {
-		t.Errorf("answer %s", location)
+		t.Errorf("unexpected redirect %s", location)
 	}
 	tokens, err := h.exchange(query.Get("code"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	if !h.isValidSCIMToken(tokens.Access) || h.isValidSCIMToken(tokens.Refresh) {
-		t.Error("the access token opens SCIM, the refresh token must not")
+		t.Error("SCIM must accept the access token and reject the refresh token")
 	}
 	h.Advance(30 * 24 * time.Hour)
 	refresh := clientRequest(okta, "grant_type", "refresh_token", "refresh_token", tokens.Refresh.Reveal())
@@ -252,18 +252,18 @@ func TestAuthorizationCode_isBoundToRequest(t *testing.T) {
 	challenge := []string{"code_challenge", pkce, "code_challenge_method", "S256"}
 	plain, challenged := h.obtainCode(h.approve()), h.obtainCode(h.approve(), challenge...)
 	for name, c := range map[string]authserver.Request{
-		"another client":            grant(outsider, plain, "redirect_uri", callback),
-		"another of the same":       grant(daemon, plain, "redirect_uri", callback),
-		"another URI":               grant(okta, plain, "redirect_uri", "https://idp.example/other"),
-		"no URI":                    grant(okta, plain),
-		"verifier without need":     grant(okta, plain, "redirect_uri", callback, "code_verifier", verifier),
-		"no verifier":               grant(okta, challenged, "redirect_uri", callback),
-		"wrong verifier":            grant(okta, challenged, "redirect_uri", callback, "code_verifier", verifier+"x"),
-		"challenge as its verifier": grant(okta, challenged, "redirect_uri", callback, "code_verifier", pkce),
-		"no code":                   grant(okta, "", "redirect_uri", callback),
-		"an approval":               grant(okta, h.approve(), "redirect_uri", callback),
-		"a changed code":            grant(okta, plain[:len(plain)-8]+"AAAAAAAA", "redirect_uri", callback),
-		"a long code":               grant(okta, strings.Repeat("A", 5000), "redirect_uri", callback),
+		"client of another organization":        grant(outsider, plain, "redirect_uri", callback),
+		"other client of the same organization": grant(daemon, plain, "redirect_uri", callback),
+		"another URI":                           grant(okta, plain, "redirect_uri", "https://idp.example/other"),
+		"no URI":                                grant(okta, plain),
+		"verifier without challenge":            grant(okta, plain, "redirect_uri", callback, "code_verifier", verifier),
+		"no verifier":                           grant(okta, challenged, "redirect_uri", callback),
+		"wrong verifier":                        grant(okta, challenged, "redirect_uri", callback, "code_verifier", verifier+"x"),
+		"challenge as its verifier":             grant(okta, challenged, "redirect_uri", callback, "code_verifier", pkce),
+		"no code":                               grant(okta, "", "redirect_uri", callback),
+		"an approval":                           grant(okta, h.approve(), "redirect_uri", callback),
+		"a changed code":                        grant(okta, plain[:len(plain)-8]+"AAAAAAAA", "redirect_uri", callback),
+		"a long code":                           grant(okta, strings.Repeat("A", 5000), "redirect_uri", callback),
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := h.Token(t.Context(), c)
@@ -272,7 +272,7 @@ func TestAuthorizationCode_isBoundToRequest(t *testing.T) {
 	}
 	for code, extra := range map[string][]string{plain: nil, challenged: {"code_verifier", verifier}} {
 		if _, err := h.exchange(code, extra...); err != nil {
-			t.Error("what was refused used the code up:", err)
+			t.Error("a rejected exchange consumed the code:", err)
 		}
 	}
 	late := h.obtainCode(h.approve())
@@ -293,14 +293,14 @@ func TestAuthorizationCode_replayRevokesTokens(t *testing.T) {
 	_, err = h.exchange(secondCode)
 	wantCode(t, err, authserver.CodeInvalidGrant)
 	if h.isValidSCIMToken(tokens.Access) {
-		t.Error("the access token outlives the replay")
+		t.Error("the access token is still valid after the replay")
 	}
 	_, err = h.Token(t.Context(), clientRequest(okta, "grant_type", "refresh_token", "refresh_token", tokens.Refresh.Reveal()))
 	wantCode(t, err, authserver.CodeInvalidGrant)
 	_, err = h.exchange(code) // still rejected, although the refresh token has been revoked
 	wantCode(t, err, authserver.CodeInvalidGrant)
 	if _, err := h.Decide(t.Context(), authorizeParams(oauth.FieldApproval, approval)); !errors.Is(err, oauth.ErrApproval) {
-		t.Errorf("a used approval gives %v", err)
+		t.Errorf("reusing an approval: got %v, want ErrApproval", err)
 	}
 }
 
@@ -321,7 +321,7 @@ func TestAuthorizationCode_concurrentExchanges(t *testing.T) {
 	}
 	group.Wait()
 	if len(issued) != 1 || h.isValidSCIMToken(issued[0].Access) {
-		t.Errorf("%d exchanges won", len(issued))
+		t.Errorf("%d exchanges succeeded, want exactly one, whose token is then revoked", len(issued))
 	}
 }
 
@@ -340,7 +340,7 @@ func TestApproval(t *testing.T) {
 	}
 	for name, approval := range map[string]string{
 		"none": "", "nonsense": "abc", "no base64": "###", "another client's": string(foreign.Code), "expired": old,
-		"of other keys": string(other.Code), "a code": h.obtainCode(h.approve()),
+		"sealed with another keyring": string(other.Code), "a code": h.obtainCode(h.approve()),
 	} {
 		if _, err := h.Decide(t.Context(), authorizeParams(oauth.FieldApproval, approval)); !errors.Is(err, oauth.ErrApproval) {
 			t.Errorf("%s: %v", name, err)
@@ -351,9 +351,9 @@ func TestApproval(t *testing.T) {
 		client directory.SCIMClientID
 		want   directory.Kind
 	}{
-		"another organization's": {acme, outsider, directory.KindNotFound},
-		"unknown":                {acme, "nobody", directory.KindNotFound},
-		"needs none":             {acme, daemon, directory.KindConflict},
+		"another organization's":   {acme, outsider, directory.KindNotFound},
+		"unknown":                  {acme, "nobody", directory.KindNotFound},
+		"client needs no approval": {acme, daemon, directory.KindConflict},
 	} {
 		if _, err := h.Approve(t.Context(), clientCall(c.org, c.client), api.None{}); directory.KindOf(err) != c.want {
 			t.Errorf("%s: %v", name, err)
@@ -370,21 +370,21 @@ func TestAuthorizationErrors(t *testing.T) {
 		want       authserver.Code
 		redirected bool
 	}{
-		"no client":           {authorizeParams("client_id", ""), authserver.CodeInvalidClient, false},
-		"unknown client":      {authorizeParams("client_id", "nobody"), authserver.CodeInvalidClient, false},
-		"unknown URI":         {authorizeParams("redirect_uri", callback+"&x=1"), authserver.CodeInvalidRequest, false},
-		"path below":          {authorizeParams("redirect_uri", "https://idp.example/callback/../evil"), authserver.CodeInvalidRequest, false},
-		"no URI of two":       {authorizeParams("redirect_uri", ""), authserver.CodeInvalidRequest, false},
-		"client without URIs": {authorizeParams("client_id", string(daemon)), authserver.CodeInvalidRequest, false},
-		"twice":               {url.Values{"client_id": {"okta", "okta"}}, authserver.CodeInvalidRequest, false},
-		"no response type":    {authorizeParams("response_type", ""), authserver.CodeUnsupportedResponse, true},
-		"implicit":            {authorizeParams("response_type", "token"), authserver.CodeUnsupportedResponse, true},
-		"plain challenge":     {authorizeParams("code_challenge", verifier, "code_challenge_method", "plain"), authserver.CodeInvalidRequest, true},
-		"silent challenge":    {authorizeParams("code_challenge", pkce), authserver.CodeInvalidRequest, true},
-		"method alone":        {authorizeParams("code_challenge_method", "S256"), authserver.CodeInvalidRequest, true},
-		"short challenge":     {authorizeParams("code_challenge", short, "code_challenge_method", "S256"), authserver.CodeInvalidRequest, true},
-		"endless state":       {authorizeParams("state", strings.Repeat("x", 5000)), authserver.CodeInvalidRequest, true},
-		"denied":              {authorizeParams(oauth.FieldDeny, "1", oauth.FieldApproval, h.approve()), authserver.CodeAccessDenied, true},
+		"no client":                  {authorizeParams("client_id", ""), authserver.CodeInvalidClient, false},
+		"unknown client":             {authorizeParams("client_id", "nobody"), authserver.CodeInvalidClient, false},
+		"unknown URI":                {authorizeParams("redirect_uri", callback+"&x=1"), authserver.CodeInvalidRequest, false},
+		"path traversal":             {authorizeParams("redirect_uri", "https://idp.example/callback/../evil"), authserver.CodeInvalidRequest, false},
+		"no URI with two registered": {authorizeParams("redirect_uri", ""), authserver.CodeInvalidRequest, false},
+		"client without URIs":        {authorizeParams("client_id", string(daemon)), authserver.CodeInvalidRequest, false},
+		"twice":                      {url.Values{"client_id": {"okta", "okta"}}, authserver.CodeInvalidRequest, false},
+		"no response type":           {authorizeParams("response_type", ""), authserver.CodeUnsupportedResponse, true},
+		"implicit":                   {authorizeParams("response_type", "token"), authserver.CodeUnsupportedResponse, true},
+		"plain challenge":            {authorizeParams("code_challenge", verifier, "code_challenge_method", "plain"), authserver.CodeInvalidRequest, true},
+		"challenge without method":   {authorizeParams("code_challenge", pkce), authserver.CodeInvalidRequest, true},
+		"method alone":               {authorizeParams("code_challenge_method", "S256"), authserver.CodeInvalidRequest, true},
+		"short challenge":            {authorizeParams("code_challenge", short, "code_challenge_method", "S256"), authserver.CodeInvalidRequest, true},
+		"state too long":             {authorizeParams("state", strings.Repeat("x", 5000)), authserver.CodeInvalidRequest, true},
+		"denied":                     {authorizeParams(oauth.FieldDeny, "1", oauth.FieldApproval, h.approve()), authserver.CodeAccessDenied, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := h.Decide(t.Context(), c.values)
@@ -397,13 +397,13 @@ func TestAuthorizationErrors(t *testing.T) {
 			}
 			query := mustParseURL(t, oauthErr.Redirect).Query()
 			if query.Get("error") != string(c.want) || query.Get("iss") != issuer || query.Get("code") != "" || query.Get("error_description") == "" {
-				t.Errorf("answer %s", oauthErr.Redirect)
+				t.Errorf("unexpected redirect %s", oauthErr.Redirect)
 			}
 		})
 	}
 	only, err := h.Authorize(t.Context(), formValues("response_type", "code", "client_id", string(outsider)))
 	if err != nil || only.Redirect.String() != callback {
-		t.Errorf("a client's only URI need not be named: %v", err)
+		t.Errorf("redirect_uri must be optional for a client with only one: %v", err)
 	}
 }
 
@@ -426,7 +426,7 @@ func TestRevoke(t *testing.T) {
 	wantCode(t, h.Revoke(t.Context(), clientRequest(daemon, "token", tokens.Access.Reveal())), authserver.CodeInvalidGrant)
 	wantCode(t, h.Revoke(t.Context(), clientRequest(outsider, "token", tokens.Refresh.Reveal())), authserver.CodeInvalidGrant)
 	if !h.isValidSCIMToken(tokens.Access) || !h.isValidSCIMToken(bearer) {
-		t.Error("what was refused revoked something")
+		t.Error("a rejected request revoked a token")
 	}
 	for range 2 {
 		if err := h.Revoke(t.Context(), clientRequest(okta, "token", tokens.Access.Reveal())); err != nil {
@@ -434,18 +434,18 @@ func TestRevoke(t *testing.T) {
 		}
 	}
 	if h.isValidSCIMToken(tokens.Access) || !h.isValidSCIMToken(refreshed.Access) {
-		t.Error("an access token goes alone")
+		t.Error("revoking an access token must revoke only that token")
 	}
 	if err := h.Revoke(t.Context(), clientRequest(okta, "token", tokens.Refresh.Reveal(), "token_type_hint", "access_token")); err != nil {
 		t.Error(err)
 	}
 	if h.isValidSCIMToken(refreshed.Access) {
-		t.Error("with a refresh token go the access tokens")
+		t.Error("revoking a refresh token must also revoke its access tokens")
 	}
 	_, err = h.Token(t.Context(), clientRequest(okta, "grant_type", "refresh_token", "refresh_token", tokens.Refresh.Reveal()))
 	wantCode(t, err, authserver.CodeInvalidGrant)
 	if !h.isValidSCIMToken(bearer) {
-		t.Error("a bearer token went too")
+		t.Error("an unrelated bearer token was revoked")
 	}
 }
 
@@ -495,13 +495,13 @@ func FuzzRequest(f *testing.F) {
 		}
 		request := authserver.Request{Authorization: authorization, Form: values}
 		if tokens, err := h.Token(t.Context(), request); err == nil || !tokens.Access.IsZero() {
-			t.Errorf("%q with %q bought a token", authorization, body)
+			t.Errorf("%q with %q obtained a token", authorization, body)
 		}
 		if err := h.Revoke(t.Context(), request); err == nil {
-			t.Errorf("%q with %q revoked", authorization, body)
+			t.Errorf("%q with %q was accepted by Revoke", authorization, body)
 		}
 		if _, err := h.Authorize(t.Context(), values); err == nil && values.Get("response_type") != "code" {
-			t.Errorf("%q is a question", body)
+			t.Errorf("%q was accepted as an authorization request", body)
 		}
 	})
 }

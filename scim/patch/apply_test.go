@@ -44,7 +44,7 @@ func TestApply(t *testing.T) {
 	}{
 		{"replace a simple attribute", `{"op":"replace","path":"userName","value":"bea"}`,
 			`{"userName":"bea","name":{"familyName":"Lee","givenName":"Ann"},"active":true,` + emails + ext + `}`},
-		{"capitalised op and text boolean", `{"op":"Replace","path":"active","value":"False"}`,
+		{"capitalized op and boolean as a string", `{"op":"Replace","path":"active","value":"False"}`,
 			`{"userName":"ann","name":{"familyName":"Lee","givenName":"Ann"},"active":false,` + emails + ext + `}`},
 		{"merge a complex attribute", `{"op":"replace","path":"name","value":{"familyName":"Roe"}}`,
 			`{"userName":"ann","name":{"familyName":"Roe","givenName":"Ann"},"active":true,` + emails + ext + `}`},
@@ -56,7 +56,7 @@ func TestApply(t *testing.T) {
 			`{` + base + strings.Replace(emails, "a@home", "b@home", 1) + ext + `}`},
 		{"add appends", `{"op":"add","path":"emails","value":[{"value":"c@x","type":"other"}]}`,
 			`{` + base + strings.Replace(emails, `"home"}]`, `"home"},{"value":"c@x","type":"other"}]`, 1) + ext + `}`},
-		{"add of what is there", `{"op":"add","path":"emails","value":[{"value":"ANN@x","type":"work","primary":true}]}`,
+		{"add an existing value", `{"op":"add","path":"emails","value":[{"value":"ANN@x","type":"work","primary":true}]}`,
 			`{` + base + emails + ext + `}`},
 		{"add with primary moves it", `{"op":"add","path":"emails","value":{"value":"c@x","primary":true}}`,
 			`{` + base + `"emails":[{"value":"ann@x","type":"work","primary":false},{"value":"a@home","type":"home"},{"value":"c@x","primary":true}]` + ext + `}`},
@@ -64,46 +64,46 @@ func TestApply(t *testing.T) {
 			`{` + base + `"emails":[{"value":"z@x"}]` + ext + `}`},
 		{"move primary by filter", `{"op":"replace","path":"emails[type eq \"home\"].primary","value":"True"}`,
 			`{` + base + `"emails":[{"value":"ann@x","type":"work","primary":false},{"value":"a@home","type":"home","primary":true}]` + ext + `}`},
-		{"replace the matching value keeps what the filter says", `{"op":"replace","path":"emails[type eq \"home\"]","value":{"value":"n@home"}}`,
+		{"replacing a matching value keeps the filtered sub-attribute", `{"op":"replace","path":"emails[type eq \"home\"]","value":{"value":"n@home"}}`,
 			`{` + base + strings.Replace(emails, "a@home", "n@home", 1) + ext + `}`},
 		{"filtered null leaves no label behind", `{"op":"replace","path":"emails[type eq \"home\"].value","value":null}`,
 			`{` + base + `"emails":[{"value":"ann@x","type":"work","primary":true}]` + ext + `}`},
 		{"cleared and filled again", `{"op":"remove","path":"emails[type eq \"home\"].value"},{"op":"add","path":"emails[type eq \"home\"].value","value":"b@home"}`,
 			`{` + base + strings.Replace(emails, "a@home", "b@home", 1) + ext + `}`},
-		{"a label for a value that does not come takes no primary away", `{"op":"add","path":"emails[type eq \"other\"].primary","value":true}`,
+		{"primary on an element without a value is ignored", `{"op":"add","path":"emails[type eq \"other\"].primary","value":true}`,
 			`{` + base + emails + ext + `}`},
-		{"remove another value", `{"op":"remove","path":"emails[type eq \"home\"].value","value":"x@home"},{"op":"remove","path":"name.givenName","value":"Bea"},
+		{"remove a value that does not match", `{"op":"remove","path":"emails[type eq \"home\"].value","value":"x@home"},{"op":"remove","path":"name.givenName","value":"Bea"},
 			{"op":"remove","path":"` + enterprise + `:manager","value":"m9"},{"op":"remove","path":"emails[type eq \"home\"]","value":{"value":"x@home"}},
 			{"op":"remove","path":"` + enterprise + `","value":{"department":"IT"}},{"op":"remove","path":"name","value":{"familyName":"Roe"}}`, `{` + base + emails + ext + `}`},
-		{"remove the value that is there", `{"op":"remove","path":"emails[type eq \"home\"].value","value":"A@home"},{"op":"remove","path":"name.givenName","value":"Ann"},
+		{"remove a matching value", `{"op":"remove","path":"emails[type eq \"home\"].value","value":"A@home"},{"op":"remove","path":"name.givenName","value":"Ann"},
 			{"op":"remove","path":"` + enterprise + `:manager","value":[{"value":"m1"}]},{"op":"remove","path":"` + enterprise + `","value":{"department":"sales"}}`,
 			`{"userName":"ann","name":{"familyName":"Lee"},"active":true,"emails":[{"value":"ann@x","type":"work","primary":true}]}`},
-		{"remove with nothing as a value", `{"op":"remove","path":"emails","value":""},{"op":"remove","path":"name.givenName","value":[]},{"op":"remove","path":"` + enterprise + `","value":{}}`,
+		{"remove with an empty value", `{"op":"remove","path":"emails","value":""},{"op":"remove","path":"name.givenName","value":[]},{"op":"remove","path":"` + enterprise + `","value":{}}`,
 			`{"userName":"ann","name":{"familyName":"Lee"},"active":true}`},
-		{"remove what a label names", `{"op":"remove","path":"emails","value":{"type":"HOME"}}`, `{` + base + `"emails":[{"value":"ann@x","type":"work","primary":true}]` + ext + `}`},
-		{"remove what a label names, in a list", `{"op":"remove","path":"emails","value":[{"type":"home","value":"","display":"old"},{"type":"other"}]}`,
+		{"remove by label", `{"op":"remove","path":"emails","value":{"type":"HOME"}}`, `{` + base + `"emails":[{"value":"ann@x","type":"work","primary":true}]` + ext + `}`},
+		{"remove by a list of labels", `{"op":"remove","path":"emails","value":[{"type":"home","value":"","display":"old"},{"type":"other"}]}`,
 			`{` + base + `"emails":[{"value":"ann@x","type":"work","primary":true}]` + ext + `}`},
 		{"remove the primary one", `{"op":"remove","path":"emails","value":[{"primary":"True"}]}`, `{` + base + `"emails":[{"value":"a@home","type":"home"}]` + ext + `}`},
 		{"remove those that are not primary", `{"op":"remove","path":"emails","value":{"primary":false}}`, `{` + base + `"emails":[{"value":"ann@x","type":"work","primary":true}]` + ext + `}`},
 		{"remove those that are not primary, by path", `{"op":"remove","path":"emails[primary eq false]"}`, `{` + base + `"emails":[{"value":"ann@x","type":"work","primary":true}]` + ext + `}`},
 		{"remove by path and label", `{"op":"remove","path":"emails[value co \"@\"]","value":{"type":"home"}}`, `{` + base + `"emails":[{"value":"ann@x","type":"work","primary":true}]` + ext + `}`},
-		{"remove what a value within a value says", `{"op":"remove","path":"name.givenName","value":{"value":""}},{"op":"remove","path":"` + enterprise + `:manager","value":{"value":null}}`,
+		{"remove with an empty nested value", `{"op":"remove","path":"name.givenName","value":{"value":""}},{"op":"remove","path":"` + enterprise + `:manager","value":{"value":null}}`,
 			`{"userName":"ann","name":{"familyName":"Lee"},"active":true,` + emails + `,"` + enterprise + `":{"department":"Sales"}}`},
-		{"add of an empty text clears", `{"op":"add","path":"name.givenName","value":""},{"op":"add","path":"emails","value":""},{"op":"add","path":"` + enterprise + `","value":""}`,
+		{"adding an empty string clears the attribute", `{"op":"add","path":"name.givenName","value":""},{"op":"add","path":"emails","value":""},{"op":"add","path":"` + enterprise + `","value":""}`,
 			`{"userName":"ann","name":{"familyName":"Lee"},"active":true}`},
-		{"add of an empty text without path", `{"op":"add","value":{"name":"","emails":"","` + enterprise + `":{"manager":"","department":""}}}`, `{"userName":"ann","active":true}`},
-		{"add of an empty text for one value", `{"op":"add","path":"emails[type eq \"home\"]","value":""},{"op":"add","path":"ims[type eq \"x\"].value","value":""}`,
+		{"add an empty string without a path", `{"op":"add","value":{"name":"","emails":"","` + enterprise + `":{"manager":"","department":""}}}`, `{"userName":"ann","active":true}`},
+		{"add an empty string to one element", `{"op":"add","path":"emails[type eq \"home\"]","value":""},{"op":"add","path":"ims[type eq \"x\"].value","value":""}`,
 			`{` + base + `"emails":[{"value":"ann@x","type":"work","primary":true}]` + ext + `}`},
 		{"add of a value without content", `{"op":"add","path":"emails","value":[{"type":"work","value":""},""]}`, `{` + base + emails + ext + `}`},
-		{"replace by labels of nothing", `{"op":"replace","path":"emails","value":[{"type":"work"}]}`, `{` + strings.TrimSuffix(base, ",") + ext + `}`},
-		{"replace by what no schema has", `{"op":"replace","path":"emails","value":[{"type":"work","address":"n@x"}]},{"op":"replace","path":"emails[type eq \"home\"]","value":{"address":"n@x"}},
+		{"replace with labels only", `{"op":"replace","path":"emails","value":[{"type":"work"}]}`, `{` + strings.TrimSuffix(base, ",") + ext + `}`},
+		{"replace with unknown sub-attributes only", `{"op":"replace","path":"emails","value":[{"type":"work","address":"n@x"}]},{"op":"replace","path":"emails[type eq \"home\"]","value":{"address":"n@x"}},
 			{"op":"replace","value":{"emails":{"work":"n@x"},"manager":{"managerId":"m2"}}}`, `{` + base + emails + ext + `}`},
-		{"clear beside what no schema has", `{"op":"replace","path":"name","value":{"givenName":null,"fullName":"x"}}`, `{"userName":"ann","name":{"familyName":"Lee"},"active":true,` + emails + ext + `}`},
-		{"a URN that lost its last colon", `{"op":"replace","value":{"` + schema.UserURN + `displayName":"D","` + enterprise + `department":"IT"}},{"op":"remove","path":"` + enterprise + `manager"}`,
+		{"clear a sub-attribute next to an unknown one", `{"op":"replace","path":"name","value":{"givenName":null,"fullName":"x"}}`, `{"userName":"ann","name":{"familyName":"Lee"},"active":true,` + emails + ext + `}`},
+		{"URN without its final colon", `{"op":"replace","value":{"` + schema.UserURN + `displayName":"D","` + enterprise + `department":"IT"}},{"op":"remove","path":"` + enterprise + `manager"}`,
 			`{"userName":"ann","name":{"familyName":"Lee","givenName":"Ann"},"displayName":"D","active":true,` + emails + `,"` + enterprise + `":{"department":"IT"}}`},
-		{"a lone text keeps the labels", `{"op":"replace","path":"emails","value":"new@x"}`,
+		{"a bare string keeps the labels", `{"op":"replace","path":"emails","value":"new@x"}`,
 			`{` + base + `"emails":[{"value":"new@x","type":"work","primary":true}]` + ext + `}`},
-		{"a lone text keeps no display of the old value", `{"op":"add","path":"roles","value":{"value":"admin","display":"Admin","type":"app"}},{"op":"replace","path":"roles","value":"user"}`,
+		{"a bare string drops a display that repeats the old value", `{"op":"add","path":"roles","value":{"value":"admin","display":"Admin","type":"app"}},{"op":"replace","path":"roles","value":"user"}`,
 			`{` + base + emails + `,"roles":[{"value":"user","type":"app"}]` + ext + `}`},
 		{"attributes under the core schema", `{"op":"replace","value":{"` + schema.UserURN + `":{"Active":false,"` + schema.UserURN + `:title":"T"}}}`,
 			`{"userName":"ann","name":{"familyName":"Lee","givenName":"Ann"},"title":"T","active":false,` + emails + ext + `}`},
@@ -115,9 +115,9 @@ func TestApply(t *testing.T) {
 			`{"userName":"ann","active":true,` + emails + ext + `}`},
 		{"typographic quotes in a path", `{"op":"remove","path":"emails[type eq “home”]"}`,
 			`{` + base + `"emails":[{"value":"ann@x","type":"work","primary":true}]` + ext + `}`},
-		{"upsert twice makes one value", `{"op":"add","path":"phoneNumbers[type eq \"mobile\"].value","value":"1"},{"op":"replace","path":"phoneNumbers[type eq \"mobile\"].display","value":"one"}`,
+		{"two upserts create one element", `{"op":"add","path":"phoneNumbers[type eq \"mobile\"].value","value":"1"},{"op":"replace","path":"phoneNumbers[type eq \"mobile\"].display","value":"one"}`,
 			`{` + base + emails + `,"phoneNumbers":[{"value":"1","display":"one","type":"mobile"}]` + ext + `}`},
-		{"upsert with a text boolean in the filter", `{"op":"add","path":"roles[primary eq \"True\"].value","value":"admin"}`,
+		{"upsert with a boolean as a string in the filter", `{"op":"add","path":"roles[primary eq \"True\"].value","value":"admin"}`,
 			`{` + base + emails + `,"roles":[{"value":"admin","primary":true}]` + ext + `}`},
 		{"upsert by a compound filter", `{"op":"replace","path":"ims[type eq \"xmpp\" and primary eq true].value","value":"j"}`,
 			`{` + base + emails + `,"ims":[{"value":"j","type":"xmpp","primary":true}]` + ext + `}`},
@@ -125,7 +125,7 @@ func TestApply(t *testing.T) {
 			`{` + base + emails + `,"addresses":[{"locality":"L","type":"work"}]` + ext + `}`},
 		{"add to the matching value merges", `{"op":"add","path":"emails[type eq \"home\"]","value":{"display":"D"}}`,
 			`{` + base + strings.Replace(emails, `"a@home"`, `"a@home","display":"D"`, 1) + ext + `}`},
-		{"upsert of nothing", `{"op":"replace","path":"ims[type eq \"x\"].value","value":null}`, `{` + base + emails + ext + `}`},
+		{"upsert of null", `{"op":"replace","path":"ims[type eq \"x\"].value","value":null}`, `{` + base + emails + ext + `}`},
 		{"filtered null removes the value", `{"op":"replace","path":"emails[type eq \"home\"]","value":null}`,
 			`{` + base + `"emails":[{"value":"ann@x","type":"work","primary":true}]` + ext + `}`},
 		{"clearing the last sub-attribute removes the value", `{"op":"replace","path":"ims","value":[{"value":"x"}]},{"op":"remove","path":"ims[value eq \"x\"].value"}`, `{` + base + emails + ext + `}`},
@@ -141,9 +141,9 @@ func TestApply(t *testing.T) {
 			`{` + base + `"emails":[{"value":"a@home","type":"home"}]` + ext + `}`},
 		{"remove by value list", `{"op":"Remove","path":"emails","value":[{"value":"ANN@X"}]}`,
 			`{` + base + `"emails":[{"value":"a@home","type":"home"}]` + ext + `}`},
-		{"remove of an empty list is nothing", `{"op":"Remove","path":"emails","value":[]}`, `{` + base + emails + ext + `}`},
+		{"removing an empty list has no effect", `{"op":"Remove","path":"emails","value":[]}`, `{` + base + emails + ext + `}`},
 		{"remove all", `{"op":"remove","path":"emails"}`, `{` + strings.TrimSuffix(base, ",") + ext + `}`},
-		{"remove what is not there", `{"op":"remove","path":"nickName"},{"op":"remove","path":"ims[type eq \"x\"]"}`, `{` + base + emails + ext + `}`},
+		{"remove a missing value", `{"op":"remove","path":"nickName"},{"op":"remove","path":"ims[type eq \"x\"]"}`, `{` + base + emails + ext + `}`},
 		{"manager as text drops the old reference", `{"op":"Add","path":"` + enterprise + `:manager","value":"m2"}`,
 			`{` + base + emails + `,"` + enterprise + `":{"department":"Sales","manager":{"value":"m2"}}}`},
 		{"manager as a list of one", `{"op":"Add","path":"` + enterprise + `:manager","value":[{"$ref":null,"value":"m2"}]}`,
@@ -162,7 +162,7 @@ func TestApply(t *testing.T) {
 		{"schemas without the extension", `{"op":"replace","path":"schemas","value":["` + schema.UserURN + `"]}`, `{` + base + emails + `}`},
 		{"readOnly and unknown keys of a pathless value", `{"op":"replace","value":{"id":"x","schemas":["y"],"groups":[],"meta":{},"colour":"red","title":"T"}}`,
 			`{"userName":"ann","name":{"familyName":"Lee","givenName":"Ann"},"title":"T","active":true,` + emails + ext + `}`},
-		{"add of null is nothing", `{"op":"add","path":"title","value":null}`, `{` + base + emails + ext + `}`},
+		{"adding null has no effect", `{"op":"add","path":"title","value":null}`, `{` + base + emails + ext + `}`},
 		{"a password is dropped", `{"op":"replace","value":{"password":"secret"}}`, `{` + base + emails + ext + `}`},
 		{"in order", `{"op":"remove","path":"title"},{"op":"add","path":"title","value":"I"},{"op":"replace","path":"title","value":"F"}`,
 			`{"userName":"ann","name":{"familyName":"Lee","givenName":"Ann"},"title":"F","active":true,` + emails + ext + `}`},
@@ -185,10 +185,10 @@ func TestApply(t *testing.T) {
 				t.Error("the current document was changed")
 			}
 			if changed := encodeAttributes(rt, change.Attributes) != encodeAttributes(rt, current); changed == schema.Equal(current, change.Attributes) {
-				t.Errorf("the stored bytes changed: %v, but Equal says otherwise", changed)
+				t.Errorf("stored bytes changed = %v, but Equal disagrees", changed)
 			}
 			if change.Members.Mode != None {
-				t.Error("a user has no members")
+				t.Error("the change of a user includes members")
 			}
 		})
 	}
@@ -217,24 +217,24 @@ func TestApply_errors(t *testing.T) {
 		{"no value", `{"op":"replace","path":"title"}`, schema.InvalidValue},
 		{"op missing", `{"path":"title","value":"x"}`, schema.InvalidSyntax},
 		{"op unknown", `{"op":"move","path":"title","value":"x"}`, schema.InvalidSyntax},
-		{"operation is no object", `"x"`, schema.InvalidSyntax},
-		{"path is no string", `{"op":"add","path":3,"value":"x"}`, schema.InvalidPath},
+		{"operation is not an object", `"x"`, schema.InvalidSyntax},
+		{"path is not a string", `{"op":"add","path":3,"value":"x"}`, schema.InvalidPath},
 		{"two primaries", `{"op":"replace","path":"emails","value":[{"value":"a","primary":true},{"value":"b","primary":true}]}`, schema.InvalidValue},
 		{"all primary", `{"op":"replace","path":"emails.primary","value":true}`, schema.InvalidValue},
-		{"no equality to create from", `{"op":"replace","path":"ims[value co \"x\"].value","value":"y"}`, schema.NoTarget},
-		{"or cannot be created from", `{"op":"add","path":"ims[type eq \"x\" or type eq \"y\"].value","value":"y"}`, schema.NoTarget},
-		{"a part cannot be created from", `{"op":"add","path":"ims[type eq \"x\" and value pr].value","value":"y"}`, schema.NoTarget},
+		{"upsert without an equality filter", `{"op":"replace","path":"ims[value co \"x\"].value","value":"y"}`, schema.NoTarget},
+		{"upsert with an or filter", `{"op":"add","path":"ims[type eq \"x\" or type eq \"y\"].value","value":"y"}`, schema.NoTarget},
+		{"upsert with a partly non-equality filter", `{"op":"add","path":"ims[type eq \"x\" and value pr].value","value":"y"}`, schema.NoTarget},
 		{"extension as text", `{"op":"add","path":"` + enterprise + `","value":"y"}`, schema.InvalidValue},
 		{"filtered key with a bad filter", `{"op":"add","value":{"emails[nope eq 1].value":"y"}}`, schema.InvalidFilter},
 		{"unknown schema", `{"op":"replace","path":"schemas","value":["urn:x"]}`, schema.InvalidValue},
 		{"remove schemas", `{"op":"remove","path":"schemas"}`, schema.Mutability},
-		{"remove the state", `{"op":"remove","path":"active"}`, schema.Mutability},
-		{"remove the state by its value", `{"op":"remove","path":"` + schema.UserURN + `","value":{"active":true}}`, schema.Mutability},
-		{"nothing for the state", `{"op":"replace","value":{"active":""}}`, schema.InvalidValue},
-		{"remove by what no schema has", `{"op":"remove","path":"emails","value":[{"address":"a@home"}]}`, schema.InvalidValue},
-		{"remove by what the server sets", `{"op":"remove","path":"` + enterprise + `:manager","value":{"displayName":"Bob"}}`, schema.InvalidValue},
-		{"add of an empty text to what is required", `{"op":"add","path":"userName","value":""}`, schema.InvalidValue},
-		{"add of an empty text to the state", `{"op":"add","path":"active","value":""}`, schema.Mutability},
+		{"remove active", `{"op":"remove","path":"active"}`, schema.Mutability},
+		{"remove active by value", `{"op":"remove","path":"` + schema.UserURN + `","value":{"active":true}}`, schema.Mutability},
+		{"empty string for active", `{"op":"replace","value":{"active":""}}`, schema.InvalidValue},
+		{"remove by an unknown sub-attribute", `{"op":"remove","path":"emails","value":[{"address":"a@home"}]}`, schema.InvalidValue},
+		{"remove by a readOnly sub-attribute", `{"op":"remove","path":"` + enterprise + `:manager","value":{"displayName":"Bob"}}`, schema.InvalidValue},
+		{"add an empty string to a required attribute", `{"op":"add","path":"userName","value":""}`, schema.InvalidValue},
+		{"add an empty string to active", `{"op":"add","path":"active","value":""}`, schema.Mutability},
 		{"remove the core schema", `{"op":"remove","path":"` + schema.UserURN + `"}`, schema.NoTarget},
 	}
 	rt := schema.User()
@@ -258,7 +258,7 @@ func TestApply_atomic(t *testing.T) {
 		t.Fatalf("got %v", err)
 	}
 	if string(schema.Encode(rt, current)) != before {
-		t.Error("a failed document left something behind")
+		t.Error("a failed PATCH modified the resource")
 	}
 }
 
@@ -277,7 +277,7 @@ func TestApply_isRepeatable(t *testing.T) {
 		t.Fatal(err)
 	}
 	if a, b := encodeAttributes(rt, first.Attributes), encodeAttributes(rt, second.Attributes); a != b {
-		t.Errorf("first %s\nagain %s", a, b)
+		t.Errorf("first  %s\nsecond %s", a, b)
 	}
 }
 
@@ -291,7 +291,7 @@ func TestCompile_strictDialect(t *testing.T) {
 		{"replace without a match", string(patchBody(`{"op":"replace","path":"addresses[type eq \"other\"].locality","value":"z"}`)), schema.NoTarget},
 		{"add without a match", string(patchBody(`{"op":"add","path":"addresses[type eq \"other\"].locality","value":"z"}`)), ""},
 		{"remove without a match", string(patchBody(`{"op":"remove","path":"addresses[type eq \"other\"]"}`)), ""},
-		{"capitalised op", string(patchBody(`{"op":"Replace","path":"title","value":"z"}`)), ""},
+		{"capitalized op", string(patchBody(`{"op":"Replace","path":"title","value":"z"}`)), ""},
 		{"no schemas", `{"Operations":[{"op":"remove","path":"title"}]}`, schema.InvalidSyntax},
 		{"another schema", `{"schemas":["` + schema.UserURN + `"],"Operations":[{"op":"remove","path":"title"}]}`, schema.InvalidSyntax},
 		{"extra member", `{"schemas":["` + URN + `"],"id":"x","Operations":[{"op":"remove","path":"title"}]}`, schema.InvalidSyntax},
@@ -325,7 +325,7 @@ func TestParseDocument_envelope(t *testing.T) {
 		{"no operations", `{"schemas":["` + URN + `"]}`, schema.InvalidSyntax, ""},
 		{"empty operations", `{"schemas":["` + URN + `"],"Operations":[]}`, schema.InvalidSyntax, ""},
 		{"array", `[]`, schema.InvalidSyntax, ""},
-		{"no JSON", `{`, schema.InvalidSyntax, ""},
+		{"invalid JSON", `{`, schema.InvalidSyntax, ""},
 		{"lower case", `{"schemas":["` + URN + `"],"operations":[` + op + `]}`, "", "operationCase:operations"},
 		{"both cases", `{"schemas":["` + URN + `"],"operations":[` + op + `],"Operations":[` + op + `]}`, schema.InvalidSyntax, ""},
 		{"no schemas", `{"Operations":[` + op + `]}`, "", "missingSchemas:schemas"},

@@ -17,7 +17,7 @@ func (c *compiler) compileWithPath(v verb, text string, value any, has bool) err
 		return err
 	}
 	if v != remove && !has {
-		return schema.NewError(schema.InvalidValue, path.String(), "%s of %s needs a value", v, path)
+		return schema.NewError(schema.InvalidValue, path.String(), "the %s operation on %s requires a value", v, path)
 	}
 	if path.Attr == nil {
 		return c.compileSchemaOperation(v, path.URN, value)
@@ -42,7 +42,7 @@ func checkWritable(v verb, path filter.Path) error {
 			continue
 		}
 		if a.Mutability == schema.ReadOnly {
-			return schema.NewError(schema.Mutability, path.String(), "%s is readOnly; the server sets it", path)
+			return schema.NewError(schema.Mutability, path.String(), "%s is readOnly and cannot be modified", path)
 		}
 	}
 	if v == remove && path.Target().Required && path.Filter == nil {
@@ -98,7 +98,7 @@ func (c *compiler) compileSchemaOperation(v verb, urn string, value any) error {
 	case v == add && value != "":
 		return nil
 	case urn == c.rt.Core.ID:
-		return schema.NewError(schema.NoTarget, urn, "%s of %s needs an object of attributes as its value", v, urn)
+		return schema.NewError(schema.NoTarget, urn, "the %s operation on %s requires an object of attributes as its value", v, urn)
 	}
 	c.steps = append(c.steps, step{verb: remove, path: filter.Path{Ref: schema.Ref{URN: urn}}})
 	return nil
@@ -134,7 +134,7 @@ func (c *compiler) compileAttribute(v verb, path filter.Path, value any) error {
 		return nil // the value had only unknown sub-attributes, which must not clear the list
 	}
 	if path.Attr.AlwaysSet && (v == remove || s.value == nil) {
-		return schema.NewError(unassignErrorTypes[v], path.String(), "%s is always true or false and cannot be taken away; replace it by one of them", path)
+		return schema.NewError(unassignErrorTypes[v], path.String(), "%s cannot be removed; set it to true or false instead", path)
 	}
 	if v == remove && s.hasValue && s.value == nil {
 		if path.Target().MultiValued {
@@ -198,7 +198,7 @@ func (c *compiler) compileSchemas(s step, value any) error {
 		urn, _ := item.(string)
 		switch ref, ok := c.reader.Find(c.rt, urn); {
 		case !ok || ref.Attr != nil:
-			return schema.NewError(schema.InvalidValue, "schemas", "schemas holds %s, which is not a schema of %s", schema.Quote(urn), c.rt.Name)
+			return schema.NewError(schema.InvalidValue, "schemas", "schemas contains %s, which is not a schema of %s", schema.Quote(urn), c.rt.Name)
 		case ref.URN == c.rt.Core.ID:
 			core = true
 		default:
@@ -207,7 +207,7 @@ func (c *compiler) compileSchemas(s step, value any) error {
 	}
 	if s.verb == replace {
 		if !core {
-			return schema.NewError(schema.InvalidValue, "schemas", "schemas must name %s", c.rt.Core.ID)
+			return schema.NewError(schema.InvalidValue, "schemas", "schemas must contain %s", c.rt.Core.ID)
 		}
 		c.steps = append(c.steps, s)
 	}

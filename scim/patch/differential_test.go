@@ -62,7 +62,7 @@ func runDifferential(t *testing.T, seed uint64) {
 			t.Fatalf("seed %d: %v\non   %v\ngot  %v\nwant %v", seed, operations, before, got, expected)
 		}
 		if changed := !reflect.DeepEqual(before, cloneUser(t, model)); changed && schema.Equal(o, change.Attributes) {
-			t.Fatalf("seed %d: %v on %v: the change was not noticed", seed, operations, before)
+			t.Fatalf("seed %d: %v on %v: Equal did not detect the change", seed, operations, before)
 		}
 		if o, err = schema.Decode(rt, stored); err != nil {
 			t.Fatal(err)

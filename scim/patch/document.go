@@ -24,7 +24,7 @@ type LimitError struct {
 }
 
 func (e *LimitError) Error() string {
-	return fmt.Sprintf("a PATCH may hold at most %d %s", e.Limit, e.What)
+	return fmt.Sprintf("a PATCH request can contain at most %d %s", e.Limit, e.What)
 }
 
 // Document is a PATCH document whose syntax, paths and values have been validated. It is immutable and can be applied
@@ -136,7 +136,7 @@ func (c *compiler) splitFields(o schema.Object, names ...string) (known schema.O
 		}
 		name := names[i]
 		if _, repeated := known[name]; repeated {
-			return nil, nil, schema.NewError(schema.InvalidSyntax, "", "%s occurs twice, in different letter case", name)
+			return nil, nil, schema.NewError(schema.InvalidSyntax, "", "%s appears more than once with different capitalization", name)
 		}
 		known[name] = o[key]
 	}
@@ -154,7 +154,7 @@ func (c *compiler) readEnvelope(body schema.Object) ([]any, error) {
 	}
 	for _, key := range extra {
 		if !c.tolerate(schema.ExtraMember, key) {
-			return nil, schema.NewError(schema.InvalidSyntax, "", "a PATCH body has schemas and Operations, not %s", schema.Quote(key))
+			return nil, schema.NewError(schema.InvalidSyntax, "", "unexpected field %s in the PATCH body; only schemas and Operations are allowed", schema.Quote(key))
 		}
 	}
 	operations, ok := known["Operations"].([]any)
@@ -182,7 +182,7 @@ func (c *compiler) compileOperation(v any) error {
 	}
 	for _, key := range extra {
 		if !c.tolerate(schema.UnknownAttribute, key) {
-			return schema.NewError(schema.InvalidSyntax, "", "an operation has op, path and value, not %s", schema.Quote(key))
+			return schema.NewError(schema.InvalidSyntax, "", "unexpected field %s in an operation; only op, path and value are allowed", schema.Quote(key))
 		}
 	}
 	verb, err := c.parseVerb(known["op"])
@@ -198,11 +198,11 @@ func (c *compiler) compileOperation(v any) error {
 		return c.compileWithPath(verb, text, value, has)
 	}
 	if verb == remove {
-		return schema.NewError(schema.NoTarget, "", "remove needs a path")
+		return schema.NewError(schema.NoTarget, "", "a remove operation requires a path")
 	}
 	attributes, ok := value.(schema.Object)
 	if !ok {
-		return schema.NewError(schema.InvalidValue, "", "%s without a path needs an object of attributes as its value", verb)
+		return schema.NewError(schema.InvalidValue, "", "%s without a path requires an object of attributes as its value", verb)
 	}
 	return c.compileWithoutPath(verb, nil, attributes)
 }
@@ -218,7 +218,7 @@ func (c *compiler) parseVerb(v any) (verb, error) {
 		}
 	}
 	if !ok {
-		return 0, schema.NewError(schema.InvalidSyntax, "", "an operation needs an op: add, replace or remove")
+		return 0, schema.NewError(schema.InvalidSyntax, "", "op is required and must be add, replace or remove")
 	}
 	return 0, schema.NewError(schema.InvalidSyntax, "", "op must be add, replace or remove, not %s", schema.Quote(text))
 }

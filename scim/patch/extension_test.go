@@ -31,14 +31,14 @@ func TestExtensions(t *testing.T) {
 	tests := []struct{ name, operations, want string }{
 		{"qualified path", `{"op":"replace","path":"URN:xx:hr:2.0:GRADE","value":"9"}`, strings.Replace(before, `"grade":2`, `"grade":9`, 1)},
 		{"a whole number as floating point", `{"op":"replace","path":"urn:xx:hr:2.0:grade","value":12.0},{"op":"replace","path":"urn:xx:hr:grade","value":"1.3E1"}`, strings.NewReplacer(`"grade":2`, `"grade":12`, `"grade":1,`, `"grade":13,`).Replace(before)},
-		{"a URN that lost its last colon", `{"op":"replace","value":{"urn:xx:hr:2.0grade":9}}`, strings.Replace(before, `"grade":2`, `"grade":9`, 1)},
-		{"add of an empty text", `{"op":"add","path":"urn:xx:hr:2.0:doors","value":""},{"op":"add","path":"urn:xx:hr:2.0:grade","value":""}`, `"urn:xx:hr":{"grade":1,"badge":"b"}`},
-		{"add of an empty text for a whole extension", `{"op":"add","value":{"urn:xx:hr:2.0":""}}`, `"urn:xx:hr":{"grade":1,"badge":"b"}`},
-		{"a list within a value", `{"op":"add","path":"urn:xx:hr:office.rooms","value":["1","2"]},{"op":"add","path":"urn:xx:hr:office.rooms","value":"3"},{"op":"add","path":"urn:xx:hr:office.rooms","value":["3"]},
+		{"URN without its final colon", `{"op":"replace","value":{"urn:xx:hr:2.0grade":9}}`, strings.Replace(before, `"grade":2`, `"grade":9`, 1)},
+		{"add an empty string", `{"op":"add","path":"urn:xx:hr:2.0:doors","value":""},{"op":"add","path":"urn:xx:hr:2.0:grade","value":""}`, `"urn:xx:hr":{"grade":1,"badge":"b"}`},
+		{"add an empty string to a whole extension", `{"op":"add","value":{"urn:xx:hr:2.0":""}}`, `"urn:xx:hr":{"grade":1,"badge":"b"}`},
+		{"multi-valued sub-attribute", `{"op":"add","path":"urn:xx:hr:office.rooms","value":["1","2"]},{"op":"add","path":"urn:xx:hr:office.rooms","value":"3"},{"op":"add","path":"urn:xx:hr:office.rooms","value":["3"]},
 			{"op":"remove","path":"urn:xx:hr:office.rooms","value":["2","9"]},{"op":"remove","path":"urn:xx:hr:office.rooms","value":[]},{"op":"remove","path":"urn:xx:hr:office","value":{"rooms":["1"]}}`, strings.Replace(before, `"b"`, `"b","office":{"rooms":["1","3"]}`, 1)},
-		{"another reference to what a list has", `{"op":"add","path":"urn:xx:hr:plans","value":{"value":"1","$ref":"a"}},{"op":"add","path":"urn:xx:hr:plans","value":{"value":"1","$ref":"b"}}`,
+		{"new $ref for an existing element", `{"op":"add","path":"urn:xx:hr:plans","value":{"value":"1","$ref":"a"}},{"op":"add","path":"urn:xx:hr:plans","value":{"value":"1","$ref":"b"}}`,
 			strings.Replace(before, `"b"`, `"b","plans":[{"value":"1","$ref":"b"}]`, 1)},
-		{"all of a list within a value", `{"op":"add","path":"urn:xx:hr:office.rooms","value":["1","2"]},{"op":"remove","path":"urn:xx:hr:office.rooms","value":["1","2"]}`, before},
+		{"remove all values of a sub-attribute", `{"op":"add","path":"urn:xx:hr:office.rooms","value":["1","2"]},{"op":"remove","path":"urn:xx:hr:office.rooms","value":["1","2"]}`, before},
 		{"the longer URN", `{"op":"add","path":"urn:xx:hr:2.0:Person:grade","value":3}`, before + `,"urn:xx:hr:2.0:Person":{"grade":3}`},
 		{"sub-attribute", `{"op":"add","path":"urn:xx:hr:office.building","value":"B"}`, strings.Replace(before, `"b"`, `"b","office":{"building":"B"}`, 1)},
 		{"filter", `{"op":"replace","path":"urn:xx:hr:2.0:doors[kind eq \"front\"].value","value":"e"}`, strings.Replace(before, `"d"`, `"e"`, 1)},
@@ -52,7 +52,7 @@ func TestExtensions(t *testing.T) {
 		{"qualified key that is called schemas", `{"op":"replace","value":{"urn:xx:hr:schemas":"s"}}`, strings.Replace(before, `"grade":1,`, `"grade":1,"schemas":"s",`, 1)},
 		{"removed", `{"op":"remove","path":"urn:xx:hr:2.0"}`, `"urn:xx:hr":{"grade":1,"badge":"b"}`},
 		{"a secret is dropped", `{"op":"add","path":"urn:xx:hr:pin","value":"1234"}`, before},
-		{"immutable: the same, taken and given back", `{"op":"replace","path":"urn:xx:hr:badge","value":"b"},{"op":"remove","path":"urn:xx:hr:badge"},{"op":"add","path":"urn:xx:hr:badge","value":"b"}`, before},
+		{"immutable: same value, removed and added again", `{"op":"replace","path":"urn:xx:hr:badge","value":"b"},{"op":"remove","path":"urn:xx:hr:badge"},{"op":"add","path":"urn:xx:hr:badge","value":"b"}`, before},
 		{"immutable: the first value", `{"op":"add","path":"urn:xx:hr:2.0:office.floor","value":3}`, strings.Replace(before, `,"doors"`, `,"office":{"floor":3},"doors"`, 1)},
 	}
 	for _, rt := range []*schema.ResourceType{schema.User(), schema.Group()} {
@@ -70,7 +70,7 @@ func TestExtensions(t *testing.T) {
 				t.Errorf("%s, %s\ngot  %s\nwant {%s%s}", rt.Name, test.name, got, head, test.want)
 			}
 			if same := schema.Equal(current, change.Attributes); same != (test.want == before) || change.Members.Mode != None {
-				t.Errorf("%s, %s: the same document: %v", rt.Name, test.name, same)
+				t.Errorf("%s, %s: resource unchanged = %v", rt.Name, test.name, same)
 			}
 		}
 	}

@@ -112,7 +112,7 @@ func checkValidResource(t *testing.T, rt *schema.ResourceType, o schema.Object, 
 		t.Fatalf("%s could not have been created: %v", stored, err)
 	}
 	if reencoded := string(schema.Encode(rt, reparsed)); reencoded != stored {
-		t.Fatalf("%s, put back, becomes %s", stored, reencoded)
+		t.Fatalf("%s changed after parsing it again: %s", stored, reencoded)
 	}
 	for name, v := range o {
 		if list, ok := v.([]any); ok {
@@ -167,12 +167,12 @@ func TestCompile_takesLinearTime(t *testing.T) {
 		body    []byte
 		limit   bool // whether a LimitError is expected
 	}{
-		"removal by value":     {user, many, times(60, `{"op":"remove","path":"emails","value":[`+list(900, `"b%d"`)+`]}`), false},
-		"filters on values":    {user, many, times(500, `{"op":"replace","path":"emails[not (display co \"q\") and not (type co \"q\")].display","value":"d"}`), false},
-		"operations":           {user, many, times(MaxOperations+1, `{"op":"remove","path":"title"}`), true},
-		"filters on members":   {group, mustParseResource(t, group, `{"displayName":"g"}`), patchBody(added + "," + string(slices.Repeat([]byte(byFilter+","), maxMemberTerms-1)) + byFilter), false},
-		"a filter too many":    {group, mustParseResource(t, group, `{"displayName":"g"}`), times(maxMemberTerms+1, byFilter), true},
-		"members named by ids": {group, mustParseResource(t, group, `{"displayName":"g"}`), times(MaxOperations, `{"op":"remove","path":"members[value eq \"x\"]"}`), false},
+		"removal by value":        {user, many, times(60, `{"op":"remove","path":"emails","value":[`+list(900, `"b%d"`)+`]}`), false},
+		"filters on values":       {user, many, times(500, `{"op":"replace","path":"emails[not (display co \"q\") and not (type co \"q\")].display","value":"d"}`), false},
+		"operations":              {user, many, times(MaxOperations+1, `{"op":"remove","path":"title"}`), true},
+		"filters on members":      {group, mustParseResource(t, group, `{"displayName":"g"}`), patchBody(added + "," + string(slices.Repeat([]byte(byFilter+","), maxMemberTerms-1)) + byFilter), false},
+		"too many member filters": {group, mustParseResource(t, group, `{"displayName":"g"}`), times(maxMemberTerms+1, byFilter), true},
+		"members selected by ID":  {group, mustParseResource(t, group, `{"displayName":"g"}`), times(MaxOperations, `{"op":"remove","path":"members[value eq \"x\"]"}`), false},
 	} {
 		done := scimtest.LimitCPUTime(t, name)
 		_, err := Compile(c.rt, c.body, c.current, schema.Interop())

@@ -82,11 +82,11 @@ func (c *compiler) compileMemberFilter(s step) error {
 	}
 	ids, byID := filter.Values(s.path.Filter, "value")
 	if s.verb != remove && !byID {
-		return schema.NewError(schema.NoTarget, "members", "members can be added or replaced by id only; the filter of %s does not name ids", s.path)
+		return schema.NewError(schema.NoTarget, "members", "members can only be added or replaced by ID, but the filter in %s does not specify IDs", s.path)
 	}
 	if s.verb == remove && !byID {
 		if c.terms += filter.CountTerms(s.path.Filter); c.terms > maxMemberTerms {
-			return &LimitError{What: "comparisons in filters on members, other than value eq", Limit: maxMemberTerms}
+			return &LimitError{What: "comparisons other than value eq in member filters", Limit: maxMemberTerms}
 		}
 		c.steps = append(c.steps, s)
 		return nil

@@ -36,26 +36,26 @@ func TestMembers(t *testing.T) {
 	}{
 		{"add", `{"op":"Add","path":"members","value":[{"$ref":null,"value":"a"},{"value":"b","display":"B"},{"value":"c","displayName":"C"}]}`, "delta +a +b(B) +c(C)"},
 		{"add one object", `{"op":"add","path":"members","value":{"value":"a"}}`, "delta +a"},
-		{"add bare text", `{"op":"add","path":"members","value":"a"}`, "delta +a"},
-		{"add bare texts", `{"op":"add","path":"members","value":["a","b"]}`, "delta +a +b"},
+		{"add a bare string", `{"op":"add","path":"members","value":"a"}`, "delta +a"},
+		{"add bare strings", `{"op":"add","path":"members","value":["a","b"]}`, "delta +a +b"},
 		{"add nothing", `{"op":"add","path":"members","value":[]}`, "none"},
 		{"add null", `{"op":"add","path":"members","value":null}`, "none"},
-		{"add an empty text", `{"op":"add","path":"members","value":""}`, "none"},
+		{"add an empty string", `{"op":"add","path":"members","value":""}`, "none"},
 		{"add a repeated id", `{"op":"add","path":"members","value":[{"value":"a"},{"value":"a"}]}`, "delta +a"},
 		{"add to members.value", `{"op":"add","path":"members.value","value":"a"}`, "delta +a"},
 		{"pathless add", `{"op":"add","value":{"members":[{"value":"a"}]}}`, "delta +a"},
 		{"pathless replace", `{"op":"replace","value":{"id":"x","displayName":"N","members":[{"value":"a"}]}}`, "replace +a"},
 		{"remove by value list", `{"op":"Remove","path":"members","value":[{"$ref":null,"value":"a"},{"value":"b"}]}`, "delta -a -b"},
 		{"remove by one object", `{"op":"remove","path":"members","value":{"value":"a"}}`, "delta -a"},
-		{"remove by null is all", `{"op":"remove","path":"members","value":null}`, "replace"},
-		{"remove without value is all", `{"op":"remove","path":"members"}`, "replace"},
-		{"remove of an empty list is none", `{"op":"remove","path":"members","value":[]}`, "none"},
+		{"remove with null removes all", `{"op":"remove","path":"members","value":null}`, "replace"},
+		{"remove without a value removes all", `{"op":"remove","path":"members"}`, "replace"},
+		{"remove with an empty list removes none", `{"op":"remove","path":"members","value":[]}`, "none"},
 		{"remove by filter", `{"op":"remove","path":"members[value eq \"a\"]"}`, "delta -a"},
 		{"remove the id by filter", `{"op":"remove","path":"members[value eq \"a\"].value"}`, "delta -a"},
 		{"remove by filter of several", `{"op":"remove","path":"members[value eq \"a\" or value eq \"b\"]"}`, "delta -a -b"},
 		{"remove by another filter", `{"op":"remove","path":"members[type eq \"User\"]"}`, `delta -[type eq "User"]`},
 		{"two other filters", `{"op":"remove","path":"members[type eq \"User\"]"},{"op":"remove","path":"members[display sw \"x\"]"}`, `delta -[type eq "User" or display sw "x"]`},
-		{"other filter on what was added", `{"op":"add","path":"members","value":[{"value":"a","type":"User"},{"value":"b","type":"Group"}]},{"op":"remove","path":"members[type eq \"User\"]"}`, `delta +b -a -[type eq "User"]`},
+		{"other filter on added members", `{"op":"add","path":"members","value":[{"value":"a","type":"User"},{"value":"b","type":"Group"}]},{"op":"remove","path":"members[type eq \"User\"]"}`, `delta +b -a -[type eq "User"]`},
 		{"other filter on a new list", `{"op":"replace","path":"members","value":[{"value":"a","type":"User"},{"value":"b","type":"Group"}]},{"op":"remove","path":"members[type eq \"User\"]"}`, "replace +b"},
 		{"add after another filter", `{"op":"remove","path":"members[type eq \"User\"]"},{"op":"add","path":"members","value":"a"}`, `delta +a -[type eq "User"]`},
 		{"replace", `{"op":"replace","path":"members","value":[{"value":"a"},{"value":"b"}]}`, "replace +a +b"},
@@ -73,11 +73,11 @@ func TestMembers(t *testing.T) {
 		{"no id", `{"op":"add","path":"members","value":[{"display":"x"}]}`, "error invalidValue"},
 		{"another name for the id", `{"op":"add","path":"members","value":[{"id":"a"}]}`, "error invalidValue"},
 		{"another name for the id to remove", `{"op":"remove","path":"members","value":[{"value":"b"},{"id":"a"}]}`, "error invalidValue"},
-		{"another name for the id of all", `{"op":"replace","path":"members","value":{"id":"a"}}`, "error invalidValue"},
+		{"another name for the id in a replace", `{"op":"replace","path":"members","value":{"id":"a"}}`, "error invalidValue"},
 		{"a number as id", `{"op":"add","path":"members","value":[{"value":7}]}`, "delta +7"},
 		{"SCIM 1.1 delete", `{"op":"add","path":"members","value":[{"value":"a","operation":"delete"}]}`, "error invalidValue"},
 		{"SCIM 1.1 delete of one object", `{"op":"add","path":"members","value":{"value":"a","operation":"delete"}}`, "error invalidValue"},
-		{"misspelt", `{"op":"add","path":"memebers","value":[{"value":"a"}]}`, "error invalidPath"},
+		{"misspelled path", `{"op":"add","path":"memebers","value":[{"value":"a"}]}`, "error invalidPath"},
 	}
 	rt := schema.Group()
 	current := mustParseResource(t, rt, `{"displayName":"G"}`)
@@ -120,7 +120,7 @@ func TestMembers_model(t *testing.T) {
 			t.Fatalf("round %d: %v on %v: got %v by %s, want %v", round, operations, before, got, formatMembersChange(change.Members), want)
 		}
 		if !schema.Equal(current, change.Attributes) {
-			t.Fatal("members changed the document")
+			t.Fatal("operations on members changed the group's other attributes")
 		}
 	}
 }

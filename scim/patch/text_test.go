@@ -63,7 +63,7 @@ func TestDocument_Text(t *testing.T) {
 		}
 		second, err := Compile(c.rt, body(text), current, schema.Interop())
 		if err != nil {
-			t.Errorf("%s gives %s, which fails: %v", c.operations, text, err)
+			t.Errorf("%s is formatted as %s, which fails: %v", c.operations, text, err)
 			continue
 		}
 		first.Quirks, second.Quirks = nil, nil
@@ -71,7 +71,7 @@ func TestDocument_Text(t *testing.T) {
 			first.Members.Add[i] = schema.Member{ID: first.Members.Add[i].ID}
 		}
 		if !reflect.DeepEqual(first, second) {
-			t.Errorf("%s gives %s, which does something else:\n%+v\n%+v", c.operations, text, first, second)
+			t.Errorf("%s is formatted as %s, which has a different effect:\n%+v\n%+v", c.operations, text, first, second)
 		}
 	}
 }

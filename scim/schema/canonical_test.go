@@ -25,7 +25,7 @@ func FuzzIsCanonical(f *testing.F) {
 					continue
 				}
 				if read, err := reader.ReadElement(a, a.Name, v); err != nil || !Equal(read, v) || len(reader.Quirks) > 0 {
-					t.Errorf("%s takes %s as it is, but reads %v with %v: %v", a.Name, text, read, reader.Quirks, err)
+					t.Errorf("%s: %s is considered canonical, but is read as %v with quirks %v: %v", a.Name, text, read, reader.Quirks, err)
 				}
 			}
 		}
@@ -34,6 +34,6 @@ func FuzzIsCanonical(f *testing.F) {
 
 func TestIsCanonical_acceptsTypicalValue(t *testing.T) {
 	if !User().Attribute("emails").isCanonical(Object{"value": "a@example.com", "type": "work", "primary": true}) {
-		t.Error("an ordinary address is not taken as it is")
+		t.Error("a typical email address is not considered canonical")
 	}
 }

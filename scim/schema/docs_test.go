@@ -22,7 +22,7 @@ func TestDocs_quirks(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !strings.HasSuffix(string(page), "\n\n"+want) {
-		t.Errorf("docs/scim-compatibility.md has another table of quirks; put this there:\n%s", want)
+		t.Errorf("the table of quirks in docs/scim-compatibility.md is out of date; replace it with:\n%s", want)
 	}
 }
 

@@ -40,13 +40,13 @@ func ParseExtension(document []byte) (*Schema, error) {
 	case f.err != nil:
 		return nil, f.err
 	case !isExtensionURN(s.ID):
-		return nil, errorAt("id", "must be a URN of at most %d letters, digits and -._~:, such as urn:example:scim:schemas:Badge:1.0:User", maxURN)
+		return nil, errorAt("id", "must be a URN, such as urn:example:scim:schemas:Badge:1.0:User, of at most %d characters; use only letters, digits and -._~:", maxURN)
 	case isStandardURN(s.ID):
-		return nil, errorAt("id", "%s belongs to the SCIM standard", s.ID)
+		return nil, errorAt("id", "%s is reserved by the SCIM standard", s.ID)
 	case len(list) == 0:
-		return nil, errorAt("attributes", "a schema needs at least one attribute")
+		return nil, errorAt("attributes", "must contain at least one attribute")
 	case len(list) > MaxExtensionAttributes:
-		return nil, errorAt("attributes", "%d attributes; at most %d are allowed", len(list), MaxExtensionAttributes)
+		return nil, errorAt("attributes", "has %d attributes; at most %d are allowed", len(list), MaxExtensionAttributes)
 	}
 	s.Attributes, err = parseExtensionAttributes("attributes", list, false)
 	return s, err
@@ -103,7 +103,7 @@ func parseExtensionAttributes(location string, list []any, sub bool) ([]Attribut
 			return nil, err
 		}
 		if findAttribute(attributes, a.Name) != nil {
-			return nil, errorAt(itemLocation+".name", "%s is the name of two attributes; letter case does not count", Quote(a.Name))
+			return nil, errorAt(itemLocation+".name", "two attributes are named %s; names are case-insensitive", Quote(a.Name))
 		}
 		attributes = append(attributes, a)
 	}
@@ -170,18 +170,18 @@ func checkExtensionAttribute(location string, a *Attribute, subs int, sub bool) 
 		violated       bool
 		field, message string
 	}{
-		{!isAttributeName(a.Name), "name", "must begin with a letter and hold only letters, digits, $, - and _, at most " + strconv.Itoa(maxName)},
+		{!isAttributeName(a.Name), "name", "must begin with a letter, contain only letters, digits, $, - and _, and have a length of at most " + strconv.Itoa(maxName)},
 		{sub && isComplex, "type", "a sub-attribute cannot be complex"},
-		{a.Required, "required", "must be false: an identity provider that does not know this schema could provision nobody"},
-		{a.Uniqueness != UniqueNone, "uniqueness", "must be none: uniqueness is offered for userName and displayName only"},
+		{a.Required, "required", "must be false, because an identity provider that does not know this schema could not provision any user"},
+		{a.Uniqueness != UniqueNone, "uniqueness", "must be none; only userName and displayName can be unique"},
 		{sub && a.Mutability == WriteOnly, "mutability", "a sub-attribute cannot be writeOnly"},
-		{a.Mutability != WriteOnly && a.Returned == ReturnedNever, "returned", "never is for writeOnly attributes, whose values are not kept"},
-		{a.Mutability == WriteOnly && a.Returned != ReturnedNever, "returned", "must be never, since the attribute is writeOnly"},
-		{sub && a.Returned != ReturnedDefault, "returned", "must be default: a sub-attribute is returned with its attribute"},
-		{a.CanonicalValues != nil && a.Type != TypeString && a.Type != TypeReference, "canonicalValues", "are for strings and references"},
-		{a.ReferenceTypes != nil && a.Type != TypeReference, "referenceTypes", "are for attributes of type reference"},
-		{!isComplex && subs > 0, "subAttributes", "are for attributes of type complex"},
-		{isComplex && subs == 0, "subAttributes", "a complex attribute needs at least one"},
+		{a.Mutability != WriteOnly && a.Returned == ReturnedNever, "returned", "can be never only for writeOnly attributes, whose values are not stored"},
+		{a.Mutability == WriteOnly && a.Returned != ReturnedNever, "returned", "must be \"never\" for a writeOnly attribute"},
+		{sub && a.Returned != ReturnedDefault, "returned", "must be \"default\", because a sub-attribute is always returned with its parent attribute"},
+		{a.CanonicalValues != nil && a.Type != TypeString && a.Type != TypeReference, "canonicalValues", "can be set only for strings and references"},
+		{a.ReferenceTypes != nil && a.Type != TypeReference, "referenceTypes", "can be set only for attributes of type reference"},
+		{!isComplex && subs > 0, "subAttributes", "can be set only for attributes of type complex"},
+		{isComplex && subs == 0, "subAttributes", "a complex attribute must have at least one sub-attribute"},
 		{subs > MaxSubAttributes, "subAttributes", strconv.Itoa(subs) + " sub-attributes; at most " + strconv.Itoa(MaxSubAttributes) + " are allowed"},
 	}
 	for _, rule := range rules {
@@ -249,7 +249,7 @@ func compactAttributes(list []Attribute) []compactAttribute {
 // may be changed or removed. The error is an *Error that names the attribute.
 func CheckCompatible(old, next *Schema) error {
 	if old.ID != next.ID {
-		return NewError(Mutability, "id", "id is %s and cannot become %s, not even in letter case", old.ID, next.ID)
+		return NewError(Mutability, "id", "cannot change id from %s to %s, not even in capitalization", old.ID, next.ID)
 	}
 	return checkCompatibleAttributes("", old.Attributes, next.Attributes)
 }
@@ -260,7 +260,7 @@ func checkCompatibleAttributes(prefix string, old, next []Attribute) error {
 		name := prefix + oldAttr.Name
 		newAttr := findAttribute(next, oldAttr.Name)
 		if newAttr == nil || newAttr.Name != oldAttr.Name {
-			return NewError(Mutability, name, "%s must stay, in this spelling, since values of it may be stored", name)
+			return NewError(Mutability, name, "cannot remove or rename %s, because it may have stored values", name)
 		}
 		for _, characteristic := range []struct {
 			name     string
@@ -272,7 +272,7 @@ func checkCompatibleAttributes(prefix string, old, next []Attribute) error {
 			{"caseExact", strconv.FormatBool(oldAttr.CaseExact), strconv.FormatBool(newAttr.CaseExact)},
 		} {
 			if characteristic.from != characteristic.to {
-				return NewError(Mutability, name, "%s of %s is %s and cannot become %s, since values of it may be stored", characteristic.name, name, characteristic.from, characteristic.to)
+				return NewError(Mutability, name, "cannot change %s of %s from %s to %s, because the attribute may have stored values", characteristic.name, name, characteristic.from, characteristic.to)
 			}
 		}
 		if err := checkCompatibleAttributes(name+".", oldAttr.SubAttributes, newAttr.SubAttributes); err != nil {
@@ -286,7 +286,7 @@ func checkCompatibleAttributes(prefix string, old, next []Attribute) error {
 // the same URN, or if the fully qualified name of an attribute of one is the URN of the other.
 func CheckConflict(s, other *Schema) error {
 	if strings.EqualFold(s.ID, other.ID) {
-		return NewError(Uniqueness, "id", "there is a schema %s already", other.ID)
+		return NewError(Uniqueness, "id", "schema %s already exists", other.ID)
 	}
 	for _, pair := range [][2]*Schema{{s, other}, {other, s}} {
 		short, long := pair[0], pair[1]
@@ -326,10 +326,10 @@ func newFieldReader(location string, v any, names ...string) (*fieldReader, erro
 	for _, key := range sortedKeys(o) {
 		i := slices.IndexFunc(names, func(name string) bool { return strings.EqualFold(name, key) })
 		if i < 0 {
-			return nil, errorAt(f.fieldPath(truncate(key, quoteLimit)), "is not a member of a schema (RFC 7643 §7)")
+			return nil, errorAt(f.fieldPath(truncate(key, quoteLimit)), "is not a valid schema field (RFC 7643 §7)")
 		}
 		if _, duplicate := f.o[names[i]]; duplicate {
-			return nil, errorAt(f.fieldPath(names[i]), "occurs twice, in different spellings")
+			return nil, errorAt(f.fieldPath(names[i]), "appears twice with different capitalization")
 		}
 		f.o[names[i]] = o[key]
 	}
@@ -362,7 +362,7 @@ func (f *fieldReader) getString(name string) string {
 func (f *fieldReader) getBool(name string) bool {
 	flag, ok := f.o[name].(bool)
 	if !ok && f.o[name] != nil {
-		f.setTypeError(name, "true or false")
+		f.setTypeError(name, "only active (true) or deactivated (false) users")
 	}
 	return flag
 }

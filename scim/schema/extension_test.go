@@ -60,7 +60,7 @@ func TestParseExtension(t *testing.T) {
 		t.Errorf("pin %+v", pin)
 	}
 	if !s.Attribute("print").CaseExact || !s.Attribute("page").CaseExact || s.Attribute("colour").CaseExact {
-		t.Error("exact case")
+		t.Error("want caseExact for the binary and reference attributes, but not for the string")
 	}
 	canonical := schema.CanonicalSchema(s)
 	reparsed := mustParseExtension(t, string(canonical))
@@ -80,7 +80,7 @@ func TestParseExtension(t *testing.T) {
 		t.Errorf("the served document reads back as %+v", got)
 	}
 	if err := (&directory.Schema{URN: s.ID, Resource: "User", Document: string(canonical)}).Validate(); err != nil {
-		t.Errorf("the ledger refuses it: %v", err)
+		t.Errorf("the ledger rejects the schema: %v", err)
 	}
 }
 
@@ -95,12 +95,12 @@ func TestParseExtension_errors(t *testing.T) {
 	}
 	head := func(id string) string { return `{"id":"` + id + `","attributes":[{"name":"a"}]}` }
 	tests := []struct{ name, document, path, mention string }{
-		{"no JSON", `{`, "", "JSON"},
-		{"no object", `[]`, "", "object"},
+		{"invalid JSON", `{`, "", "JSON"},
+		{"not an object", `[]`, "", "object"},
 		{"no id", `{"attributes":[{"name":"a"}]}`, "id", "URN"},
-		{"id is no text", `{"id":1,"attributes":[{"name":"a"}]}`, "id", "must be a string, but is the number 1"},
-		{"id is no URN", head("http://example.com/x"), "id", "URN"},
-		{"a letter with another meaning", head("urn:example:x[1]"), "id", "URN"},
+		{"id is not a string", `{"id":1,"attributes":[{"name":"a"}]}`, "id", "must be a string, but is the number 1"},
+		{"id is not a URN", head("http://example.com/x"), "id", "URN"},
+		{"special character", head("urn:example:x[1]"), "id", "URN"},
 		{"a slash", head("urn:example:a/b"), "id", "URN"},
 		{"a colon at the end", head("urn:example:a:"), "id", "URN"},
 		{"long id", head("urn:example:" + strings.Repeat("x", 250)), "id", "255"},
@@ -110,12 +110,12 @@ func TestParseExtension_errors(t *testing.T) {
 		{"below enterprise", head(schema.EnterpriseURN + ":manager"), "id", "standard"},
 		{"message", head("urn:ietf:params:scim:api:messages:2.0:X"), "id", "standard"},
 		{"no attributes", `{"id":"urn:example:x"}`, "attributes", "at least one"},
-		{"attributes are no list", `{"id":"urn:example:x","attributes":{}}`, "attributes", "must be a list"},
+		{"attributes is not a list", `{"id":"urn:example:x","attributes":{}}`, "attributes", "must be a list"},
 		{"too many", one(many(101)), "attributes", "at most 100"},
 		{"unknown member", `{"id":"urn:example:x","atributes":[]}`, "atributes", "not a member"},
 		{"twice", `{"id":"urn:example:x","ID":"urn:example:y","attributes":[{"name":"a"}]}`, "id", "twice"},
-		{"attribute is no object", one(`"a"`), "attributes[0]", "object"},
-		{"unknown facet", one(`{"name":"a","multivalue":true}`), "attributes[0].multivalue", "not a member"},
+		{"attribute is not an object", one(`"a"`), "attributes[0]", "object"},
+		{"unknown characteristic", one(`{"name":"a","multivalue":true}`), "attributes[0].multivalue", "not a member"},
 		{"no name", one(`{"type":"string"}`), "attributes[0].name", "letter"},
 		{"bad name", one(`{"name":"a b"}`), "attributes[0].name", "letter"},
 		{"digit first", one(`{"name":"1a"}`), "attributes[0].name", "letter"},
@@ -123,22 +123,22 @@ func TestParseExtension_errors(t *testing.T) {
 		{"long name", one(`{"name":"` + strings.Repeat("a", 101) + `"}`), "attributes[0].name", "100"},
 		{"repeated name", one(`{"name":"a"},{"name":"b"},{"name":"A"}`), "attributes[2].name", "two attributes"},
 		{"type", one(`{"name":"b"},{"name":"a","type":"text"}`), "attributes[1].type", `one of string, boolean`},
-		{"flag", one(`{"name":"a","multiValued":"yes"}`), "attributes[0].multiValued", "true or false"},
+		{"flag", one(`{"name":"a","multiValued":"yes"}`), "attributes[0].multiValued", "only active (true) or deactivated (false) users"},
 		{"required", one(`{"name":"a","required":true}`), "attributes[0].required", "must be false"},
 		{"unique", one(`{"name":"a","uniqueness":"server"}`), "attributes[0].uniqueness", "none"},
 		{"never", one(`{"name":"a","returned":"never"}`), "attributes[0].returned", "writeOnly"},
 		{"writeOnly, but returned", one(`{"name":"a","mutability":"writeOnly","returned":"default"}`), "attributes[0].returned", "never"},
 		{"mutability", one(`{"name":"a","mutability":"read"}`), "attributes[0].mutability", "one of"},
 		{"canonical values of numbers", one(`{"name":"a","type":"integer","canonicalValues":["1"]}`), "attributes[0].canonicalValues", "strings"},
-		{"canonical value is no text", one(`{"name":"a","canonicalValues":["x",1]}`), "attributes[0].canonicalValues[1]", "string"},
-		{"reference types of text", one(`{"name":"a","referenceTypes":["User"]}`), "attributes[0].referenceTypes", "reference"},
-		{"parts of text", one(`{"name":"a","subAttributes":[{"name":"b"}]}`), "attributes[0].subAttributes", "complex"},
-		{"complex without parts", one(`{"name":"a","type":"complex"}`), "attributes[0].subAttributes", "at least one"},
-		{"too many parts", one(`{"name":"a","type":"complex","subAttributes":[` + many(31) + `]}`), "attributes[0].subAttributes", "at most 30"},
+		{"canonical value is not a string", one(`{"name":"a","canonicalValues":["x",1]}`), "attributes[0].canonicalValues[1]", "string"},
+		{"reference types on a string", one(`{"name":"a","referenceTypes":["User"]}`), "attributes[0].referenceTypes", "reference"},
+		{"sub-attributes on a string", one(`{"name":"a","subAttributes":[{"name":"b"}]}`), "attributes[0].subAttributes", "complex"},
+		{"complex without sub-attributes", one(`{"name":"a","type":"complex"}`), "attributes[0].subAttributes", "at least one"},
+		{"too many sub-attributes", one(`{"name":"a","type":"complex","subAttributes":[` + many(31) + `]}`), "attributes[0].subAttributes", "at most 30"},
 		{"nested", one(`{"name":"a","type":"complex","subAttributes":[{"name":"b","type":"complex","subAttributes":[{"name":"c"}]}]}`), "attributes[0].subAttributes[0].type", "complex"},
-		{"repeated part", one(`{"name":"a","type":"complex","subAttributes":[{"name":"b"},{"name":"B"}]}`), "attributes[0].subAttributes[1].name", "two attributes"},
-		{"secret part", one(`{"name":"a","type":"complex","subAttributes":[{"name":"b","mutability":"writeOnly"}]}`), "attributes[0].subAttributes[0].mutability", "writeOnly"},
-		{"part on request", one(`{"name":"a","type":"complex","subAttributes":[{"name":"b","returned":"request"}]}`), "attributes[0].subAttributes[0].returned", "default"},
+		{"duplicate sub-attribute", one(`{"name":"a","type":"complex","subAttributes":[{"name":"b"},{"name":"B"}]}`), "attributes[0].subAttributes[1].name", "two attributes"},
+		{"writeOnly sub-attribute", one(`{"name":"a","type":"complex","subAttributes":[{"name":"b","mutability":"writeOnly"}]}`), "attributes[0].subAttributes[0].mutability", "writeOnly"},
+		{"sub-attribute returned on request", one(`{"name":"a","type":"complex","subAttributes":[{"name":"b","returned":"request"}]}`), "attributes[0].subAttributes[0].returned", "default"},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -175,7 +175,7 @@ func TestCheckCompatible(t *testing.T) {
 	for _, test := range tests {
 		next := strings.Replace(badge, test.from, test.to, 1)
 		if next == badge {
-			t.Fatalf("%s is not there", test.from)
+			t.Fatalf("the badge schema does not contain %s", test.from)
 		}
 		err := schema.CheckCompatible(old, mustParseExtension(t, next))
 		if path, detail := errorPathAndDetail(err); path != test.path && err != nil || (err == nil) != (test.path == "") || !strings.Contains(detail, test.path) {
@@ -195,7 +195,7 @@ func TestCheckConflict(t *testing.T) {
 			t.Errorf("%s: %v", urn, err)
 		}
 		if err := schema.CheckConflict(other, short); (err != nil) != conflicts {
-			t.Errorf("%s, the other way round: %v", urn, err)
+			t.Errorf("%s, with the arguments swapped: %v", urn, err)
 		}
 	}
 }
@@ -288,11 +288,11 @@ func TestExtension_projection(t *testing.T) {
 			t.Errorf("%+v\ngot  %s\nwant %s", test, got, want)
 		}
 		if p.IsAll() {
-			t.Errorf("%+v: an attribute that is returned on request must be cut", test)
+			t.Errorf("%+v: IsAll is true, although an attribute is returned only on request", test)
 		}
 	}
 	if !schema.NewProjection(withOverlappingSchemas(t, schema.Group()), nil, nil).IsAll() {
-		t.Error("nothing needs to be cut")
+		t.Error("IsAll is false, although no attribute has to be omitted")
 	}
 }
 
@@ -316,7 +316,7 @@ func TestImmutable_resource(t *testing.T) {
 		}
 	}
 	if err := schema.CheckImmutable(rt, schema.Object{}, before); err != nil {
-		t.Errorf("a first value: %v", err)
+		t.Errorf("setting the initial value: %v", err)
 	}
 	put := schema.Object{"userName": "u"}
 	schema.PreserveImmutable(rt, before, put)
@@ -325,7 +325,7 @@ func TestImmutable_resource(t *testing.T) {
 		t.Errorf("got %s", got)
 	}
 	if _, shared := before[urn].(schema.Object)["office"].(schema.Object)["building"]; !shared {
-		t.Error("the resource before was changed")
+		t.Error("the original resource was modified")
 	}
 }
 
@@ -367,10 +367,10 @@ func FuzzParseExtension(f *testing.F) {
 			t.Fatalf("%s: %v", canonical, err)
 		}
 		if err := schema.CheckCompatible(s, reparsed); err != nil || schema.CheckCompatible(reparsed, s) != nil {
-			t.Fatalf("%s does not widen itself: %v", canonical, err)
+			t.Fatalf("%s is not compatible with itself: %v", canonical, err)
 		}
 		if !directory.IsURN(s.ID) || (&directory.Schema{URN: s.ID, Resource: "User"}).Validate() != nil {
-			t.Fatalf("the ledger refuses %s", s.ID)
+			t.Fatalf("the ledger rejects %s", s.ID)
 		}
 		user := schema.User().With(schema.Extension{Schema: s})
 		for i := range s.Attributes {

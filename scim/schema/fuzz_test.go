@@ -83,7 +83,7 @@ func checkStorable(t *testing.T, rt *ResourceType, o Object, plain Dialect) {
 	t.Helper()
 	stored := Encode(rt, o)
 	if !json.Valid(stored) {
-		t.Fatalf("stored as %q, which is no JSON", stored)
+		t.Fatalf("stored as %q, which is not valid JSON", stored)
 	}
 	back, err := Decode(rt, stored)
 	if err != nil {
@@ -97,10 +97,10 @@ func checkStorable(t *testing.T, rt *ResourceType, o Object, plain Dialect) {
 	}
 	reparsed, _, err := Parse(rt, stored, plain)
 	if err != nil {
-		t.Fatalf("%s cannot be put back: %v", stored, err)
+		t.Fatalf("%s cannot be parsed again: %v", stored, err)
 	}
 	if reencoded := Encode(rt, reparsed); !bytes.Equal(reencoded, stored) {
-		t.Fatalf("%s was put back as %s", stored, reencoded)
+		t.Fatalf("%s changed after parsing it again: %s", stored, reencoded)
 	}
 }
 
@@ -127,15 +127,15 @@ func TestParse_enforcesLimits(t *testing.T) {
 		body string
 		want string
 	}{
-		"a long text":       {User(), `{"userName":"u","title":"` + strings.Repeat("a", MaxText) + `"}`, ""},
-		"too long a text":   {User(), `{"userName":"u","title":"` + strings.Repeat("a", MaxText+1) + `"}`, InvalidValue},
-		"too long a number": {User(), `{"userName":"u","title":` + digits + `}`, InvalidValue},
-		"many values":       {User(), `{"userName":"u","roles":[` + strings.Repeat(`"a",`, MaxValues-1) + `"a"]}`, ""},
-		"too many values":   {User(), `{"userName":"u","roles":[` + strings.Repeat(`"a",`, MaxValues) + `"a"]}`, InvalidValue},
-		"too many members":  {Group(), `{"displayName":"g","members":[` + strings.Repeat(`"a",`, MaxLinks) + `"a"]}`, InvalidValue},
-		"too many nodes":    {Group(), `{"displayName":"g","x":[` + strings.Repeat(`0,`, MaxNodes) + `0]}`, InvalidSyntax},
-		"deep":              {User(), `{"userName":"u","x":` + strings.Repeat("[", MaxDepth-1) + strings.Repeat("]", MaxDepth-1) + `}`, ""},
-		"too deep":          {User(), `{"userName":"u","x":` + strings.Repeat("[", MaxDepth) + strings.Repeat("]", MaxDepth) + `}`, InvalidSyntax},
+		"longest string":   {User(), `{"userName":"u","title":"` + strings.Repeat("a", MaxText) + `"}`, ""},
+		"string too long":  {User(), `{"userName":"u","title":"` + strings.Repeat("a", MaxText+1) + `"}`, InvalidValue},
+		"number too long":  {User(), `{"userName":"u","title":` + digits + `}`, InvalidValue},
+		"many values":      {User(), `{"userName":"u","roles":[` + strings.Repeat(`"a",`, MaxValues-1) + `"a"]}`, ""},
+		"too many values":  {User(), `{"userName":"u","roles":[` + strings.Repeat(`"a",`, MaxValues) + `"a"]}`, InvalidValue},
+		"too many members": {Group(), `{"displayName":"g","members":[` + strings.Repeat(`"a",`, MaxLinks) + `"a"]}`, InvalidValue},
+		"too many nodes":   {Group(), `{"displayName":"g","x":[` + strings.Repeat(`0,`, MaxNodes) + `0]}`, InvalidSyntax},
+		"deep":             {User(), `{"userName":"u","x":` + strings.Repeat("[", MaxDepth-1) + strings.Repeat("]", MaxDepth-1) + `}`, ""},
+		"too deep":         {User(), `{"userName":"u","x":` + strings.Repeat("[", MaxDepth) + strings.Repeat("]", MaxDepth) + `}`, InvalidSyntax},
 	} {
 		if _, _, err := Parse(c.rt, []byte(c.body), Interop()); scimType(err) != c.want {
 			t.Errorf("%s: %v, want %q", name, err, c.want)

@@ -26,7 +26,7 @@ func DecodeJSON(body []byte) (any, error) {
 	r := jsonReader{s: strings.TrimPrefix(string(body), "\ufeff")}
 	r.skipSpace()
 	if r.pos == len(r.s) {
-		return nil, NewError(InvalidSyntax, "", "the body is empty; a JSON object is expected")
+		return nil, NewError(InvalidSyntax, "", "the body is empty; expected a JSON object")
 	}
 	v, err := r.readValue(0)
 	if err != nil {
@@ -93,7 +93,7 @@ func (r *jsonReader) readValue(depth int) (any, error) {
 			return word.value, nil
 		}
 	}
-	return nil, r.fail("a value is expected")
+	return nil, r.fail("expected a value")
 }
 
 func (r *jsonReader) readObject(depth int) (any, error) {
@@ -110,18 +110,18 @@ func (r *jsonReader) readObject(depth int) (any, error) {
 	for {
 		r.skipSpace()
 		if r.peek() != '"' {
-			return nil, r.fail("a name in quotes is expected")
+			return nil, r.fail("expected a quoted field name")
 		}
 		key, err := r.readString()
 		if err != nil {
 			return nil, err
 		}
 		if _, repeated := o[key]; repeated {
-			return nil, r.fail("the name " + Quote(key) + " occurs twice in one object")
+			return nil, r.fail("the name " + Quote(key) + " appears twice in the same object")
 		}
 		r.skipSpace()
 		if r.peek() != ':' {
-			return nil, r.fail("a colon is expected")
+			return nil, r.fail("expected a colon")
 		}
 		r.pos++
 		r.skipSpace()
@@ -138,7 +138,7 @@ func (r *jsonReader) readObject(depth int) (any, error) {
 			r.pos++
 			return o, nil
 		default:
-			return nil, r.fail("a comma or } is expected")
+			return nil, r.fail("expected a comma or }")
 		}
 	}
 }
@@ -169,7 +169,7 @@ func (r *jsonReader) readArray(depth int) (any, error) {
 			r.pos++
 			return list, nil
 		default:
-			return nil, r.fail("a comma or ] is expected")
+			return nil, r.fail("expected a comma or ]")
 		}
 	}
 }
@@ -191,12 +191,12 @@ func (r *jsonReader) readNumber() (any, error) {
 	if r.peek() == '0' {
 		r.pos++
 	} else if !r.skipDigits() {
-		return nil, r.fail("a digit is expected")
+		return nil, r.fail("expected a digit")
 	}
 	if r.peek() == '.' {
 		r.pos++
 		if !r.skipDigits() {
-			return nil, r.fail("a digit is expected")
+			return nil, r.fail("expected a digit")
 		}
 	}
 	if c := r.peek(); c == 'e' || c == 'E' {
@@ -205,7 +205,7 @@ func (r *jsonReader) readNumber() (any, error) {
 			r.pos++
 		}
 		if !r.skipDigits() {
-			return nil, r.fail("a digit is expected")
+			return nil, r.fail("expected a digit")
 		}
 	}
 	return json.Number(r.s[start:r.pos]), nil
@@ -226,7 +226,7 @@ func (r *jsonReader) readString() (string, error) {
 		}
 		r.pos++
 	}
-	return "", r.fail("a string is not closed")
+	return "", r.fail("unterminated string")
 }
 
 // readEscapedString reads the rest of a string that contains an escape sequence. start is the offset of the string's
@@ -252,7 +252,7 @@ func (r *jsonReader) readEscapedString(start int) (string, error) {
 			r.pos++
 		}
 	}
-	return "", r.fail("a string is not closed")
+	return "", r.fail("unterminated string")
 }
 
 func (r *jsonReader) readEscape() (rune, error) {
@@ -262,27 +262,27 @@ func (r *jsonReader) readEscape() (rune, error) {
 		return rune("\"\\/\b\f\n\r\t"[at]), nil
 	}
 	if c != 'u' {
-		return 0, r.fail("an unknown escape in a string")
+		return 0, r.fail("invalid escape sequence in a string")
 	}
 	r.pos++
 	first, ok := r.readHex()
 	if !ok {
-		return 0, r.fail(`four hexadecimal digits are expected after \u`)
+		return 0, r.fail(`expected four hexadecimal digits after \u`)
 	}
 	if first == 0 {
-		return 0, r.fail("the character U+0000 is not accepted")
+		return 0, r.fail("the character U+0000 is not allowed")
 	}
 	if !utf16.IsSurrogate(first) {
 		return first, nil
 	}
 	if !strings.HasPrefix(r.s[r.pos:], `\u`) {
-		return 0, r.fail("an unpaired surrogate in a string")
+		return 0, r.fail("unpaired surrogate in a string")
 	}
 	r.pos += 2
 	second, ok := r.readHex()
 	char := utf16.DecodeRune(first, second)
 	if !ok || char == utf8.RuneError {
-		return 0, r.fail("an unpaired surrogate in a string")
+		return 0, r.fail("unpaired surrogate in a string")
 	}
 	return char, nil
 }

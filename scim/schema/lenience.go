@@ -114,7 +114,7 @@ func (l *Lenience) CheckMessageSchemas(v any, urn string) error {
 		}
 	}
 	if !l.Tolerate(MissingSchemas, "schemas") {
-		return NewError(InvalidSyntax, "schemas", `schemas must name the message: ["%s"]`, urn)
+		return NewError(InvalidSyntax, "schemas", `schemas must contain the URN of the message: ["%s"]`, urn)
 	}
 	return nil
 }

@@ -74,7 +74,7 @@ func FuzzFind(f *testing.F) {
 			return
 		}
 		if second, needs, ok := rt.find(ref.String()); !ok || second != ref || needs != nil {
-			t.Errorf("%q is %s, which is %s, %v, %t", name, ref, second, needs, ok)
+			t.Errorf("%q resolves to %s, which resolves to %s, %v, %t", name, ref, second, needs, ok)
 		}
 	})
 }

@@ -32,7 +32,7 @@ func TestValueKey_ignoresNotation(t *testing.T) {
 	} {
 		a := &Attribute{Type: c.typ}
 		if ValueKey(a, c.a) != ValueKey(a, c.b) || ValueKey(a, c.a) == ValueKey(a, c.other) {
-			t.Errorf("%v, %v and %v", c.a, c.b, c.other)
+			t.Errorf("want equal keys for %v and %v, and a different key for %v", c.a, c.b, c.other)
 		}
 	}
 }

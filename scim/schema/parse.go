@@ -48,7 +48,7 @@ func (p *parser) checkSchemas(body Object) error {
 	v, _ := lookup(body, "schemas")
 	if v == nil {
 		if !p.Tolerate(MissingSchemas, "schemas") {
-			return NewError(InvalidSyntax, "schemas", `schemas is required; for a %s it is ["%s"]`, p.rt.Name, p.rt.Core.ID)
+			return NewError(InvalidSyntax, "schemas", `schemas is required; for a %s, set it to ["%s"]`, p.rt.Name, p.rt.Core.ID)
 		}
 		return nil
 	}
@@ -63,7 +63,7 @@ func (p *parser) checkSchemas(body Object) error {
 	for _, item := range list {
 		urn, ok := item.(string)
 		if !ok {
-			return NewError(InvalidSyntax, "schemas", "schemas must be a list of URNs, but holds %s", describeValue(item))
+			return NewError(InvalidSyntax, "schemas", "schemas must be a list of URNs, but contains %s", describeValue(item))
 		}
 		if strings.EqualFold(urn, p.rt.Core.ID) {
 			core = true
@@ -74,7 +74,7 @@ func (p *parser) checkSchemas(body Object) error {
 		}
 	}
 	if !core && !foreign && !p.Tolerate(ForeignSchemas, "schemas") {
-		return NewError(InvalidSyntax, "schemas", "schemas must name %s", p.rt.Core.ID)
+		return NewError(InvalidSyntax, "schemas", "schemas must contain %s", p.rt.Core.ID)
 	}
 	return nil
 }
@@ -145,7 +145,7 @@ func (p *parser) put(o Object, ref Ref, v any) error {
 		o = ensureObject(o, ref.URN)
 	}
 	if old, repeated := o[ref.Attr.Name]; repeated && !Equal(old, value) {
-		return NewError(InvalidSyntax, ref.String(), "%s occurs twice, in different spellings and with different values", ref)
+		return NewError(InvalidSyntax, ref.String(), "%s appears twice, with different spellings and different values", ref)
 	}
 	o[ref.Attr.Name] = value
 	return nil
@@ -161,10 +161,10 @@ func CheckLinks(path string, raw any) error {
 	for _, item := range items {
 		o, isObject := item.(Object)
 		if _, old := lookup(o, "operation"); old {
-			return NewError(InvalidValue, path, "%s holds an \"operation\", which is SCIM 1.1; use a SCIM 2.0 application, which changes members by PATCH operations", path)
+			return NewError(InvalidValue, path, "%s contains \"operation\", which is SCIM 1.1 syntax; use a SCIM 2.0 application, which changes members with PATCH operations", path)
 		}
 		if id, _ := lookup(o, "value"); isObject && IsUnassigned(id) && hasAnyValue(o) {
-			return NewError(InvalidValue, path, "every element of %s needs a \"value\": the id of the member", path)
+			return NewError(InvalidValue, path, "every element of %s must have a \"value\" with the ID of the member", path)
 		}
 	}
 	return nil

@@ -91,7 +91,7 @@ func TestParse_errors(t *testing.T) {
 	tests := []struct {
 		name, body, want, mention string
 	}{
-		{"no JSON", `{"userName": `, InvalidSyntax, "byte 14"},
+		{"invalid JSON", `{"userName": `, InvalidSyntax, "byte 14"},
 		{"a list", `[1,2]`, InvalidSyntax, "object"},
 		{"empty", ``, InvalidSyntax, "empty"},
 		{"trailing text", `{"userName":"u"} x`, InvalidSyntax, "after the end"},
@@ -107,12 +107,12 @@ func TestParse_errors(t *testing.T) {
 		{"blank userName", `{"userName":"  "}`, InvalidValue, "userName is required"},
 		{"text for a complex attribute", `{"userName":"u","name":"plain"}`, InvalidValue, `name must be an object, but is "plain"`},
 		{"boolean for text", `{"userName":true}`, InvalidValue, "userName must be a string, but is true"},
-		{"two values for one", `{"userName":["u","v"]}`, InvalidValue, "list of 2"},
+		{"list for a single-valued attribute", `{"userName":["u","v"]}`, InvalidValue, "list of 2"},
 		{"list in a list", `{"userName":"u","emails":[[{"value":"x"}]]}`, "", ""},
-		{"odd boolean", `{"userName":"u","active":"perhaps"}`, InvalidValue, `active must be true or false, but is "perhaps"`},
+		{"invalid boolean", `{"userName":"u","active":"perhaps"}`, InvalidValue, `active must be true or false, but is "perhaps"`},
 		{"number for boolean", `{"userName":"u","active":1}`, InvalidValue, "the number 1"},
 		{"two primaries", `{"userName":"u","emails":[{"value":"a","primary":true},{"value":"b","primary":"true"}]}`, InvalidValue, "2 primary"},
-		{"element is named", `{"userName":"u","emails":[{"value":"a"},{"value":{"x":1}}]}`, InvalidValue, "emails[1].value"},
+		{"error names the element", `{"userName":"u","emails":[{"value":"a"},{"value":{"x":1}}]}`, InvalidValue, "emails[1].value"},
 		{"schemas of numbers", `{"schemas":[1],"userName":"u"}`, InvalidSyntax, "schemas"},
 		{"schemas as an object", `{"schemas":{},"userName":"u"}`, InvalidSyntax, "schemas"},
 		{"extension as text", `{"userName":"u","` + EnterpriseURN + `":"x"}`, InvalidValue, EnterpriseURN},
@@ -208,10 +208,10 @@ func TestParse_custom(t *testing.T) {
 		}
 	}
 	if _, _, err := Parse(rt, []byte(`{"userName":"u"}`), Interop()); scimType(err) != InvalidValue {
-		t.Errorf("a required extension may be left out: %v", err)
+		t.Errorf("missing required extension: got %v, want invalidValue", err)
 	}
 	if o, err = Decode(User(), []byte(want)); err != nil || o[urn] != nil {
-		t.Errorf("an extension the type has no more: %v, %v", o, err)
+		t.Errorf("decoding with a removed extension: %v, %v", o, err)
 	}
 }
 
@@ -227,7 +227,7 @@ func TestQuirks_bounded(t *testing.T) {
 		t.Fatalf("%d quirks, %v", len(quirks), err)
 	}
 	if quirks[1].Path != "emails.colour" {
-		t.Errorf("the second one is %v", quirks[1])
+		t.Errorf("unexpected second quirk %v", quirks[1])
 	}
 	for _, c := range quirks {
 		if len(c.Path) > pathLimit+8 {

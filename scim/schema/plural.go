@@ -112,7 +112,7 @@ func Dedupe(a *Attribute, list []any) ([]any, bool) {
 func (r *Reader) dedupe(a *Attribute, path string, list []any) ([]any, error) {
 	kept, dropped := Dedupe(a, list)
 	if dropped && !r.Tolerate(DuplicateValue, path) {
-		return nil, NewError(InvalidValue, path, "%s holds a value twice", path)
+		return nil, NewError(InvalidValue, path, "%s contains a duplicate value", path)
 	}
 	return kept, nil
 }

@@ -100,7 +100,7 @@ var quirkTable = [quirkCount]QuirkInfo{
 	},
 	RootExtensionName: {
 		Name: "rootExtensionName", Description: "an extension's attribute without its URN: assigned to the extension",
-		NeededBy: "Entra ID, scripts", Source: "Microsoft's SCIM tutorial (department and manager beside userName)",
+		NeededBy: "Entra ID, scripts", Source: "Microsoft's SCIM tutorial (department and manager next to userName)",
 		Fixtures: []string{"entra-02-create-default-mapping", "interop-07-names"}, Strict: true,
 	},
 	UnquotedLiteral: {
@@ -110,16 +110,16 @@ var quirkTable = [quirkCount]QuirkInfo{
 	},
 	SubAttributeAfterFilter: {
 		Name: "subAttributeAfterFilter", Description: "a comparison after the brackets of a filter: read as a condition inside them",
-		NeededBy: "Entra ID (matching by e-mail)", Source: "Microsoft's SCIM tutorial (emails[type eq \"work\"].value eq \"x\") and its requirements for SCIM servers (without .value)",
+		NeededBy: "Entra ID (matching by email)", Source: "Microsoft's SCIM tutorial (emails[type eq \"work\"].value eq \"x\") and its requirements for SCIM servers (without .value)",
 		Fixtures: []string{"entra-01-test-connection"}, Strict: true,
 	},
 	OperationCase: {
-		Name: "operationCase", Description: "keywords of a PATCH in another letter case, such as Add: accepted",
+		Name: "operationCase", Description: "PATCH keywords with different capitalization, such as Add: accepted",
 		NeededBy: "Entra ID without `aadOptscim062020`", Source: "Microsoft's page on known issues of SCIM 2.0 compliance",
 		Fixtures: []string{"entra-03-patch-default-behaviour", "entra-06-group-lifecycle"}, Strict: true,
 	},
 	ExtraMember: {
-		Name: "extraMember", Description: "further members beside schemas and Operations in a PATCH: ignored",
+		Name: "extraMember", Description: "fields other than schemas and Operations in a PATCH: ignored",
 		NeededBy: "Microsoft's Postman collection", Source: "the Postman collection of Microsoft's SCIM reference code (id and name)",
 		Fixtures: []string{"interop-04-extra-members"},
 	},
@@ -149,12 +149,12 @@ var quirkTable = [quirkCount]QuirkInfo{
 		Fixtures: []string{"interop-02-restore-inactive"},
 	},
 	KeepExternalID: {
-		Name: "keepExternalID", Description: "PUT without externalId: the present one is kept",
+		Name: "keepExternalID", Description: "PUT without externalId: the current value is kept",
 		NeededBy: "OneLogin templates", Source: "OneLogin's SCIM templates, where it is optional",
 		Fixtures: []string{"interop-05-put-keeps-external-id"},
 	},
 	UnknownAttribute: {
-		Name: "unknownAttribute", Description: "an attribute that no schema has: ignored",
+		Name: "unknownAttribute", Description: "an attribute that no schema defines: ignored",
 		NeededBy: "most clients, occasionally", Source: "RFC 7644 §3.3, which lets servers ignore unknown attributes",
 		Fixtures: []string{"rfc-40-unknown-attributes"}, Strict: true,
 	},

@@ -29,22 +29,22 @@ func TestQuirkTable_isComplete(t *testing.T) {
 	for i, row := range schema.QuirkTable() {
 		quirk := schema.Quirk(i)
 		if named, ok := schema.ParseQuirk(row.Name); !ok || named != quirk {
-			t.Errorf("%d: the name %q is not its own", i, row.Name)
+			t.Errorf("%d: the name %q does not resolve to this quirk", i, row.Name)
 		}
 		if row.Description == "" || row.NeededBy == "" || row.Source == "" || len(row.Fixtures) == 0 {
-			t.Errorf("%s: the row has gaps", row.Name)
+			t.Errorf("%s: the table entry is incomplete", row.Name)
 		}
 		for _, id := range row.Fixtures {
 			at := slices.IndexFunc(conversations, func(c scimtest.Conversation) bool { return c.ID == id })
 			if at < 0 {
-				t.Errorf("%s: there is no conversation %s", row.Name, id)
+				t.Errorf("%s: conversation %s not found", row.Name, id)
 			} else if !slices.Contains(serviceQuirks, quirk) && !quirksUsedBy(conversations[at])[quirk] {
-				t.Errorf("%s: the conversation %s does not use it", row.Name, id)
+				t.Errorf("%s: conversation %s does not use the quirk", row.Name, id)
 			}
 		}
 	}
 	if _, ok := schema.ParseQuirk("nothing"); ok {
-		t.Error("there is a quirk of no name")
+		t.Error("an unknown name resolves to a quirk")
 	}
 }
 
@@ -167,7 +167,7 @@ func TestQuirks_eachHasAnEffect(t *testing.T) {
 	for i, row := range schema.QuirkTable() {
 		quirk := schema.Quirk(i)
 		if len(examples[quirk]) == 0 && !slices.Contains(serviceQuirks, quirk) {
-			t.Errorf("%s: there is no example", row.Name)
+			t.Errorf("%s has no example", row.Name)
 		}
 		for _, example := range examples[quirk] {
 			alone, quirks, err := example.parse(example.text, schema.Dialect{}.With(quirk))
@@ -179,7 +179,7 @@ func TestQuirks_eachHasAnEffect(t *testing.T) {
 				t.Errorf("%s makes no difference to %s", row.Name, example.text)
 			}
 			if slices.ContainsFunc(quirks, func(c schema.QuirkUse) bool { return c.Quirk == quirk }) {
-				t.Errorf("%s was noted, but not granted: %s", row.Name, example.text)
+				t.Errorf("%s was recorded although it is not allowed: %s", row.Name, example.text)
 			}
 		}
 	}
@@ -210,7 +210,7 @@ func TestQuirks_areUsedByCode(t *testing.T) {
 				used[word] = true
 				for _, provider := range []string{"entra", "okta", "onelogin", "jumpcloud", "keycloak", "authentik", "azure"} {
 					if strings.Contains(strings.ToLower(word), provider) && !slices.Contains([]string{"ProfileEntra"}, word) {
-						t.Errorf("%s: %s looks like a case for one identity provider; make it a quirk", name, word)
+						t.Errorf("%s: %s looks like a special case for one identity provider; make it a quirk", name, word)
 					}
 				}
 			}
@@ -218,7 +218,7 @@ func TestQuirks_areUsedByCode(t *testing.T) {
 	}
 	for _, name := range constants {
 		if !used[name] {
-			t.Errorf("no code asks for %s", name)
+			t.Errorf("no code uses %s", name)
 		}
 	}
 }
@@ -284,12 +284,12 @@ func TestDialects(t *testing.T) {
 func TestQuirks_recordedOncePerPath(t *testing.T) {
 	var l schema.Lenience
 	if l.Tolerate(schema.JSONText, "x") || len(l.Quirks) != 0 {
-		t.Error("the zero dialect grants something")
+		t.Error("the zero dialect tolerates a quirk")
 	}
 	l.Dialect = schema.Interop()
 	for range 2 {
 		if !l.Tolerate(schema.JSONText, "x") {
-			t.Error("not granted")
+			t.Error("the interop dialect does not tolerate the quirk")
 		}
 	}
 	l.Quirks.Add([]schema.QuirkUse{{Quirk: schema.JSONText, Path: "x"}, {Quirk: schema.JSONText, Path: "y"}})

@@ -45,7 +45,7 @@ func (r *Reader) handleUnknown(path, key string, v any) error {
 	if r.Tolerate(UnknownAttribute, path) {
 		return nil
 	}
-	return NewError(InvalidValue, path, "no schema has an attribute %s", Quote(path))
+	return NewError(InvalidValue, path, "unknown attribute %s", Quote(path))
 }
 
 // ReadValue reads the value of an attribute, which is a list if the attribute is multi-valued. It returns nil for null,
@@ -81,7 +81,7 @@ func (r *Reader) ReadValue(a *Attribute, path string, v any) (any, error) {
 		case !a.IsEmpty(element) || r.selector:
 			out = append(out, element)
 		case !r.Tolerate(LabelsOnly, path):
-			return nil, NewError(InvalidValue, path, "%s has labels, but no value that they belong to", elementPath(path, i, len(list)))
+			return nil, NewError(InvalidValue, path, "%s has labels such as type or primary, but no value", elementPath(path, i, len(list)))
 		}
 	}
 	if err := CheckPrimary(path, out); err != nil && !r.selector {
@@ -196,7 +196,7 @@ func (r *Reader) readComplex(a *Attribute, path string, v any) (any, error) {
 			continue
 		}
 		if _, repeated := out[sub.Name]; repeated {
-			return nil, NewError(InvalidSyntax, path, "%s.%s occurs twice, in different spellings", path, sub.Name)
+			return nil, NewError(InvalidSyntax, path, "%s.%s appears twice with different spellings", path, sub.Name)
 		}
 		value, err := r.ReadValue(sub, path+"."+sub.Name, o[key])
 		if err != nil {
@@ -210,7 +210,7 @@ func (r *Reader) readComplex(a *Attribute, path string, v any) (any, error) {
 	case len(out) > 0 || r.Partial:
 		return out, nil
 	case r.selector && hasAnyValue(o):
-		return nil, NewError(InvalidValue, path, "%s says nothing by which a value could be found", path)
+		return nil, NewError(InvalidValue, path, "%s has no sub-attribute that can identify a value", path)
 	}
 	return nil, nil
 }
@@ -282,7 +282,7 @@ func describeType(t Type) string {
 	case TypeComplex:
 		return "an object"
 	case TypeBoolean:
-		return "true or false"
+		return "only active (true) or deactivated (false) users"
 	case TypeInteger:
 		return "an integer"
 	case TypeDecimal:

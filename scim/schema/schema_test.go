@@ -47,7 +47,7 @@ func TestObject(t *testing.T) {
 	c := Clone(o)
 	c["emails"].([]any)[0].(Object)["value"] = "z"
 	if Emails(o)[1] != "a" {
-		t.Error("Clone shares")
+		t.Error("modifying the clone changed the original")
 	}
 }
 
@@ -61,7 +61,7 @@ func TestProjection(t *testing.T) {
 		attributes, excluded []string
 		want                 string // without schemas and id
 	}{
-		{"nothing asked", nil, nil, `"userName":"u","name":{"familyName":"F","givenName":"G"},"emails":[{"value":"a","type":"work"},{"type":"home"}],"` + EnterpriseURN + `":{"employeeNumber":"7","department":"D"},"meta":{"resourceType":"User"}`},
+		{"no parameters", nil, nil, `"userName":"u","name":{"familyName":"F","givenName":"G"},"emails":[{"value":"a","type":"work"},{"type":"home"}],"` + EnterpriseURN + `":{"employeeNumber":"7","department":"D"},"meta":{"resourceType":"User"}`},
 		{"one", []string{"USERNAME,nosuch"}, nil, `"userName":"u"`},
 		{"unknown only", []string{"nosuch"}, nil, ``},
 		{"never returned", []string{"password"}, nil, ``},
@@ -110,7 +110,7 @@ func TestProjection_Includes(t *testing.T) {
 			t.Errorf("%+v: got %v", test, got)
 		}
 		if !p.Includes("id") {
-			t.Errorf("%+v: id is always wanted", test)
+			t.Errorf("%+v: id must always be included", test)
 		}
 	}
 	if p := NewProjection(rt, []string{"meta.created"}, nil); !p.Includes("meta") || p.Includes("externalId") {
@@ -144,7 +144,7 @@ func TestDiscovery(t *testing.T) {
 		}
 	}
 	if bytes.Contains(doc, []byte("null")) {
-		t.Error("the document holds null")
+		t.Error("the document contains null")
 	}
 	types, err := json.Marshal(ResourceTypeDocument(User(), "b"))
 	if err != nil {
@@ -165,6 +165,6 @@ func TestFold(t *testing.T) {
 		}
 	}
 	if Fold("a") == Fold("b") {
-		t.Error("a is b")
+		t.Error("different strings fold to the same value")
 	}
 }

@@ -69,7 +69,7 @@ func TestStrict_rejectsMismatchedTypes(t *testing.T) {
 	}
 	for _, op := range []string{`{"op":"replace","path":"userType","value":{"value":"x"}}`, `{"op":"add","path":"emails","value":"SomeValue"}`} {
 		if _, _, err := patchUser(`{"schemas":["`+patch.URN+`"],"Operations":[`+op+`]}`, schema.Interop()); err != nil {
-			t.Errorf("interop refuses %s: %v", op, err)
+			t.Errorf("interop rejects %s: %v", op, err)
 		}
 	}
 }
@@ -80,7 +80,7 @@ func TestSchemaDocument_hasAllCharacteristics(t *testing.T) {
 	custom := mustParseExtension(t, `{"id": "urn:example:scim:schemas:Badge:1.0:User", "attributes": [{"name": "page", "type": "reference"},
 		{"name": "doors", "type": "complex", "multiValued": true, "subAttributes": [{"name": "$ref", "type": "reference"}]}]}`)
 	if text := string(schema.CanonicalSchema(custom)); strings.Contains(text, "external") {
-		t.Errorf("what is the default is kept: %s", text)
+		t.Errorf("the stored schema contains the default referenceTypes: %s", text)
 	}
 	if doc := schema.SchemaDocument(custom, ""); doc.Name != "Badge" || !slices.Equal(doc.Attributes[0].ReferenceTypes, []string{"external"}) {
 		t.Errorf("the schema is %+v", doc)
@@ -105,7 +105,7 @@ func checkCharacteristics(t *testing.T, path string, attributes []schema.Attribu
 		}
 		for _, member := range []string{"name", "type", "multiValued", "description", "required", "caseExact", "mutability", "returned", "uniqueness"} {
 			if !strings.Contains(string(text), `"`+member+`":`) {
-				t.Errorf("%s does not say %s", path, member)
+				t.Errorf("%s has no %s field", path, member)
 			}
 		}
 		if (a.Type == "reference") != (len(a.ReferenceTypes) > 0) || (a.Type == "complex") != (len(a.SubAttributes) > 0) {

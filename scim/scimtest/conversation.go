@@ -80,13 +80,13 @@ func (a *Assertion) UnmarshalJSON(data []byte) error {
 		return err
 	}
 	if len(parts) < 2 || len(parts) > 3 {
-		return fmt.Errorf("an assertion is [path, operator, value], not %s", data)
+		return fmt.Errorf("an assertion must have the form [path, operator, value], got %s", data)
 	}
 	var ok1, ok2 bool
 	a.Path, ok1 = parts[0].(string)
 	a.Operator, ok2 = parts[1].(string)
 	if !ok1 || !ok2 {
-		return fmt.Errorf("an assertion is [path, operator, value], not %s", data)
+		return fmt.Errorf("an assertion must have the form [path, operator, value], got %s", data)
 	}
 	if len(parts) == 3 {
 		a.Value = parts[2]
@@ -153,7 +153,7 @@ func load(fsys fs.FS, name string) (Conversation, error) {
 		return Conversation{}, err
 	}
 	if want := strings.TrimSuffix(path.Base(name), ".json"); c.ID != want {
-		return Conversation{}, fmt.Errorf("the id is %q, not %q", c.ID, want)
+		return Conversation{}, fmt.Errorf("id %q does not match the file name %q", c.ID, want)
 	}
 	return c, nil
 }

@@ -43,14 +43,14 @@ func TestConversations(t *testing.T) {
 
 func TestLoad_errors(t *testing.T) {
 	for name, text := range map[string]string{
-		"other id":          `{"id":"y","steps":[]}`,
-		"unknown key":       `{"id":"x","stepps":[]}`,
-		"unknown step key":  `{"id":"x","steps":[{"naem":"s"}]}`,
-		"short assertion":   `{"id":"x","steps":[{"expect":{"json":[["$"]]}}]}`,
-		"assertion of what": `{"id":"x","steps":[{"expect":{"json":[[1,2,3]]}}]}`,
-		"number in a query": `{"id":"x","steps":[{"query":{"count":1}}]}`,
-		"status in words":   `{"id":"x","steps":[{"expect":{"status":"ok"}}]}`,
-		"no JSON":           `{`,
+		"other id":             `{"id":"y","steps":[]}`,
+		"unknown key":          `{"id":"x","stepps":[]}`,
+		"unknown step key":     `{"id":"x","steps":[{"naem":"s"}]}`,
+		"short assertion":      `{"id":"x","steps":[{"expect":{"json":[["$"]]}}]}`,
+		"assertion of numbers": `{"id":"x","steps":[{"expect":{"json":[[1,2,3]]}}]}`,
+		"number in a query":    `{"id":"x","steps":[{"query":{"count":1}}]}`,
+		"status as a string":   `{"id":"x","steps":[{"expect":{"status":"ok"}}]}`,
+		"invalid JSON":         `{`,
 	} {
 		t.Run(name, func(t *testing.T) {
 			if _, err := Load(fstest.MapFS{"d/x.json": {Data: []byte(text)}}, "d"); err == nil {

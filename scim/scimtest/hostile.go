@@ -38,20 +38,20 @@ func HostileFilters() []Input {
 		{"a deep path", `name` + strings.Repeat(`.givenName`, 500) + ` pr`},
 		{"a long name", strings.Repeat("a", 8_000) + ` pr`},
 		{"a long value", `userName eq "` + strings.Repeat("a", 100_000) + `"`},
-		{"an operator too many", `userName eq eq "jo"`},
+		{"a repeated operator", `userName eq eq "jo"`},
 		{"an unknown operator", `userName like "jo%"`},
 		{"an unknown attribute", `shoeSize eq 43`},
 		{"a secret", `password eq "secret"`},
-		{"order of a boolean", `active gt true`},
-		{"order of nothing", `userName gt null`},
-		{"no date", `meta.created gt "yesterday"`},
+		{"gt on a boolean", `active gt true`},
+		{"gt with null", `userName gt null`},
+		{"an invalid date", `meta.created gt "yesterday"`},
 		{"a URN and no attribute", `urn:ietf:params:scim:schemas:core:2.0:User: eq "x"`},
 		{"a foreign URN", `urn:example:1.0:Thing:name eq "x"`},
 		{"only blanks", "   "},
 		{"nothing", ""},
 		{"only a keyword", "and"},
 		{"dangling and", `userName pr and`},
-		{"another language", `userName eq "x" or 1=1 --`},
+		{"SQL injection", `userName eq "x" or 1=1 --`},
 		{"right-to-left", "userName eq \u202e\"jo\""},
 	}
 }
@@ -65,7 +65,7 @@ func ExtremeFilters() []Input {
 		{"a huge exponent", `title eq 1e999999999`},
 		{"100 terms", `title pr` + strings.Repeat(` or title pr`, 99)},
 		{"16 levels", strings.Repeat("(", 16) + `title pr` + strings.Repeat(")", 16)},
-		{"another language", `userName eq "'; DROP TABLE users; --"`},
+		{"SQL injection", `userName eq "'; DROP TABLE users; --"`},
 	}
 }
 
@@ -82,7 +82,7 @@ func HostilePaths() []Input {
 		{"dots", `....`},
 		{"colons", `::::`},
 		{"a dangling dot", `name.`},
-		{"a misspelt name", `memebers`},
+		{"a misspelled name", `memebers`},
 		{"a long name", strings.Repeat("a", 100_000)},
 		{"10,000 terms", `emails[type eq "a"` + strings.Repeat(` or type eq "a"`, 9_999) + `].value`},
 		{"invalid UTF-8", "emails[type eq \"\xff\"].value"},

@@ -17,7 +17,7 @@ func evalPath(document any, path string) ([]any, error) {
 	for rest != "" {
 		selector, after, err := cutSelector(rest)
 		if err != nil {
-			return nil, fmt.Errorf("the path %q: %w", path, err)
+			return nil, fmt.Errorf("invalid path %q: %w", path, err)
 		}
 		var next []any
 		for _, node := range list {
@@ -42,14 +42,14 @@ func cutSelector(path string) (selector, string, error) {
 	if quoted, ok := strings.CutPrefix(path, "['"); ok {
 		key, rest, closed := strings.Cut(quoted, "']")
 		if !closed {
-			return nil, "", fmt.Errorf("%q is not closed", path)
+			return nil, "", fmt.Errorf("unterminated key in %q", path)
 		}
 		return selectKey(key), rest, nil
 	}
 	inner, ok := strings.CutPrefix(path, "[")
 	inner, rest, closed := strings.Cut(inner, "]")
 	if !ok || !closed {
-		return nil, "", fmt.Errorf("%q is not understood", path)
+		return nil, "", fmt.Errorf("invalid selector %q", path)
 	}
 	if inner == "*" {
 		return selectElements, rest, nil
@@ -60,7 +60,7 @@ func cutSelector(path string) (selector, string, error) {
 	}
 	n, err := strconv.Atoi(inner)
 	if err != nil {
-		return nil, "", fmt.Errorf("[%s] is not understood", inner)
+		return nil, "", fmt.Errorf("invalid index [%s]", inner)
 	}
 	return func(node any) []any {
 		if list := selectElements(node); n >= 0 && n < len(list) {

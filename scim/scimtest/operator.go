@@ -48,7 +48,7 @@ func operators() map[string]func(list []any, want any) (bool, error) {
 func checkAssertion(path string, list []any, operator string, want any) string {
 	test, ok := operators()[operator]
 	if !ok {
-		return fmt.Sprintf("%s: the operator %q is unknown", path, operator)
+		return fmt.Sprintf("%s: unknown operator %q", path, operator)
 	}
 	passed, err := test(list, want)
 	switch {

@@ -94,7 +94,7 @@ func (r *Runner) createTenants(p *player, c Conversation) error {
 	for _, name := range names {
 		t, err := r.Tenant(p.ctx, profile)
 		if err != nil {
-			return fmt.Errorf("no tenant %s: %w", name, err)
+			return fmt.Errorf("cannot create tenant %s: %w", name, err)
 		}
 		t.Base = strings.TrimSuffix(t.Base, "/")
 		p.tenants[name] = t
@@ -186,7 +186,7 @@ func (p *player) exchange(s Step) outcome {
 	defer response.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(response.Body, maxResponseBytes))
 	if err != nil {
-		return failure("the answer cannot be read: " + err.Error())
+		return failure("cannot read the response: " + err.Error())
 	}
 	return outcome{name: s.Name, failures: p.checkResponse(s, response, body), response: summarizeResponse(response.StatusCode, body)}
 }
@@ -351,7 +351,7 @@ func (p *player) capture(s Step, response *http.Response, document any) (failure
 		if header, ok := strings.CutPrefix(source, "header:"); ok {
 			value := response.Header.Get(header)
 			if value == "" {
-				failures = append(failures, "the header "+header+" cannot be captured: there is none")
+				failures = append(failures, "the header "+header+" cannot be captured because it is missing")
 				continue
 			}
 			p.vars.set(name, value)
@@ -362,7 +362,7 @@ func (p *player) capture(s Step, response *http.Response, document any) (failure
 		case err != nil:
 			failures = append(failures, err.Error())
 		case len(list) == 0:
-			failures = append(failures, path+" cannot be captured: there is none")
+			failures = append(failures, path+" cannot be captured because it is missing")
 		default:
 			p.vars.set(name, list[0])
 		}

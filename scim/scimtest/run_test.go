@@ -179,12 +179,12 @@ func TestRun_unreachable(t *testing.T) {
 	server.Close()
 	r := Runner{Tenant: func(context.Context, string) (Tenant, error) { return Tenant{Base: server.URL}, nil }}
 	if result := r.Run(t.Context(), newConversation(t, `[{"name":"s","method":"GET","path":"/x","expect":{"status":200}}]`)); result.Passed() {
-		t.Error("a server that is not there passed")
+		t.Error("the run passed although the server is unreachable")
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if result := r.Run(ctx, newConversation(t, `[{"name":"s","method":"GET","path":"/x","sleepMs":60000,"expect":{"status":200}}]`)); result.Passed() {
-		t.Error("a cancelled run passed")
+		t.Error("a canceled run passed")
 	}
 }
 
@@ -214,10 +214,10 @@ func TestRun_detectsChangeByRejectedRequest(t *testing.T) {
 		t.Errorf("got %+v", result.Failures)
 	}
 	if result = r.Run(t.Context(), c); !result.Passed() {
-		t.Errorf("nothing changed the second time, and yet %+v", result.Failures)
+		t.Errorf("nothing changed in the second run, but got failures %+v", result.Failures)
 	}
 	base = server.URL + "/broken"
 	if result = r.Run(t.Context(), c); result.Passed() {
-		t.Error("a server that cannot be listed passed")
+		t.Error("the run passed although the resources cannot be listed")
 	}
 }

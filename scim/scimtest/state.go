@@ -43,7 +43,7 @@ func (p *player) playSingle(s Step) outcome {
 	if err != nil {
 		out.failures = append(out.failures, err.Error())
 	} else if after != before {
-		out.failures = append(out.failures, fmt.Sprintf("status %d, and yet %s became %s", out.response.Status, before, after))
+		out.failures = append(out.failures, fmt.Sprintf("the request failed with status %d, but the data changed from %s to %s", out.response.Status, before, after))
 	}
 	return out
 }
@@ -68,7 +68,7 @@ func (p *player) readState(tenant string) (string, error) {
 			return "", err
 		}
 		if response.StatusCode != http.StatusOK {
-			return "", fmt.Errorf("%s cannot be listed: status %d", endpoint, response.StatusCode)
+			return "", fmt.Errorf("cannot list %s: status %d", endpoint, response.StatusCode)
 		}
 		state += string(body)
 	}

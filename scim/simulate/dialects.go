@@ -76,9 +76,8 @@ func entra() Dialect {
 	m := defaultHTTPBehavior("")
 	m.contentType, m.spaceAsPlus = mediaSCIM+charsetUTF8, true
 	return Dialect{
-		Name: "entra", Title: "Microsoft Entra ID, as a new application is set up", Concurrency: 16,
-		Quirks: "capitalized operations, \"False\" for false, filtered paths for values that are not there yet, no User-Agent, " +
-			"members removed by a list of values, every membership a PATCH of its own; asks before it creates, reads before it changes",
+		Name: "entra", Title: "Microsoft Entra ID with the default settings of a new application", Concurrency: 16,
+		Quirks:       "capitalizes operations, sends \"False\" for false, uses filtered paths for values that do not exist yet, sends no User-Agent, removes members by a list of values, sends one PATCH per membership, looks up resources before creating them and reads them before updating them",
 		httpBehavior: m, connectionTest: probeEntra,
 		users: userBehavior{
 			mapping:    slices.Concat(identityAttrs(), []attribute{formattedNameAttr(), emailAttr("work")}, profileAttrs(), employmentAttrs(), []attribute{managerAttr()}),
@@ -102,8 +101,7 @@ func decorateEntraUser(r resource) {
 func entraCompliant() Dialect {
 	d := entra()
 	d.Name, d.Title = "entra-compliant", "Microsoft Entra ID with aadOptscim062020 in the tenant URL"
-	d.Quirks = "lower-case operations, real booleans, one object without a path whose keys are dotted names and URNs, " +
-		"members removed by a filtered path"
+	d.Quirks = "uses lowercase operations and JSON booleans, sends one object without a path whose keys are dotted names and URNs, removes members by a filtered path"
 	d.users.update = patchEntraCompliantUser
 	d.groups.update = updateEntraCompliantGroup
 	return d
@@ -112,8 +110,7 @@ func entraCompliant() Dialect {
 func okta() Dialect {
 	return Dialect{
 		Name: "okta", Title: "Okta, catalog application", Concurrency: 8,
-		Quirks: "a placeholder password on every create, PUT for the profile but a PATCH without a path for the status, never " +
-			"deletes a user, Group Push with the name in every change, imports page by page, Retry-After in whole seconds only",
+		Quirks: "sends a placeholder password on every create, uses PUT for the profile and a PATCH without a path for the status, never deletes users, includes the group name in every Group Push update, imports page by page, understands Retry-After only in whole seconds",
 		httpBehavior: httpBehavior{
 			userAgent: "Okta SCIM Client 1.0.0", accept: mediaSCIM, contentType: mediaSCIM + charsetUTF8, alwaysContentType: true,
 			headers: []parameter{{"Accept-Charset", "utf-8"}, {"Accept-Encoding", "gzip,deflate"}},
@@ -142,7 +139,7 @@ func decorateOktaUser(r resource) {
 func oktaWizard() Dialect {
 	d := okta()
 	d.Name, d.Title = "okta-wizard", "Okta, application from the integration wizard"
-	d.Quirks = "GET then PUT of the whole user for everything, deactivation included, and of the whole group with all its members"
+	d.Quirks = "makes every change, including deactivation, with a GET and then a PUT of the whole user, or of the whole group with all its members"
 	d.users.update, d.users.read = replaceUser, readsByID
 	d.groups.update, d.groups.readsFirst = replaceGroup, true
 	return d
@@ -153,8 +150,7 @@ func oneLogin() Dialect {
 	m.accept, m.contentType, m.spaceAsPlus = mediaJSON, mediaJSON, true
 	return Dialect{
 		Name: "onelogin", Title: "OneLogin, SCIM v2 with a JSON template", Concurrency: 8,
-		Quirks: "a template with \"true\" for true, \"\" for nothing, id null and schema URNs of SCIM 1; plain application/json, " +
-			"a dangling ? after PUT, lists all groups first",
+		Quirks:       "uses a template with \"true\" for true, \"\" for missing values, a null id and SCIM 1 schema URNs; sends plain application/json, leaves a trailing ? in PUT URLs, lists all groups first",
 		httpBehavior: m, connectionTest: probeOneLogin,
 		users: userBehavior{
 			mapping:    slices.Concat(identityAttrs(), []attribute{emailAttr("work")}, profileAttrs(), employmentAttrs(), []attribute{managerAttr()}),
@@ -176,8 +172,7 @@ func decorateOneLoginUser(r resource) {
 func jumpCloud() Dialect {
 	return Dialect{
 		Name: "jumpcloud", Title: "JumpCloud, custom SCIM", Concurrency: 8,
-		Quirks: "a connection test that makes and deletes a user and a group, one operation for each attribute, adds members " +
-			"who are in already, deactivates before it deletes",
+		Quirks:       "creates and deletes a user and a group in its connection test, sends one operation per attribute, adds existing members again, deactivates users before deleting them",
 		httpBehavior: defaultHTTPBehavior("JumpCloud"), connectionTest: probeJumpCloud,
 		users: userBehavior{
 			mapping:    slices.Concat(identityAttrs(), []attribute{emailAttr("work")}, profileAttrs(), employmentAttrs()),
@@ -194,7 +189,7 @@ func jumpCloud() Dialect {
 func google() Dialect {
 	return Dialect{
 		Name: "google", Title: "Google Workspace, catalog application", Concurrency: 4,
-		Quirks:       "users only: no groups at all",
+		Quirks:       "provisions only users, not groups",
 		httpBehavior: defaultHTTPBehavior("Google-Auto-Provisioning"), connectionTest: probeGoogle,
 		users: userBehavior{
 			mapping:    slices.Concat(identityAttrs(), []attribute{emailAttr("work")}, profileAttrs()),
@@ -207,8 +202,7 @@ func google() Dialect {
 func keycloak() Dialect {
 	return Dialect{
 		Name: "keycloak", Title: "Keycloak with a SCIM client extension", Concurrency: 8,
-		Quirks: "does not ask before it creates, \"true\" as a string in PATCH, relative references in members, replaces all " +
-			"members at once, gives up after 5 seconds and tries up to ten times",
+		Quirks: "creates resources without looking them up first, sends \"true\" as a string in PATCH, uses relative references in members, replaces all members at once, times out after 5 seconds and makes up to ten attempts",
 		httpBehavior: httpBehavior{
 			userAgent: "Apache-HttpClient/4.5.14 (Java/21)", accept: mediaSCIM, contentType: mediaSCIM, spaceAsPlus: true,
 			timeout: 5 * time.Second, maxAttempts: 10, retryDelay: 500 * time.Millisecond, ignoresRetryAfter: true,
@@ -230,8 +224,7 @@ func authentik() Dialect {
 	m.accept, m.contentType = "*/*", mediaJSON
 	return Dialect{
 		Name: "authentik", Title: "authentik, SCIM provider", Concurrency: 8,
-		Quirks: "reads ServiceProviderConfig first and believes it, e-mail of type \"other\", looks up only after a 409, one " +
-			"operation for each member, schemas inside the value of a PATCH, compares the group's members before it adds",
+		Quirks:       "reads ServiceProviderConfig first and relies on it, sends emails of type \"other\", looks up resources only after a 409, sends one operation per member, puts schemas inside a PATCH value, compares a group's members before adding any",
 		httpBehavior: m, connectionTest: probeServiceProviderConfig,
 		users: userBehavior{
 			mapping:    slices.Concat(identityAttrs(), []attribute{formattedNameAttr(), emailAttr("other")}),
@@ -247,8 +240,7 @@ func authentik() Dialect {
 func auth0() Dialect {
 	return Dialect{
 		Name: "auth0", Title: "Auth0, outbound SCIM event stream", Concurrency: 8,
-		Quirks: "gives up after 1.5 seconds, tries once more after 250 ms whatever Retry-After says, then delivers the event " +
-			"again later; finds users by externalId only; no groups; Content-Type on requests without a body",
+		Quirks: "times out after 1.5 seconds, retries once after 250 ms regardless of Retry-After, then redelivers the event later; finds users only by externalId; provisions no groups; sends Content-Type on requests without a body",
 		httpBehavior: httpBehavior{
 			userAgent: "node", accept: mediaSCIM, contentType: mediaSCIM, alwaysContentType: true, timeout: 1500 * time.Millisecond, maxAttempts: 2,
 			retryDelay: 250 * time.Millisecond, ignoresRetryAfter: true,
@@ -266,7 +258,7 @@ func auth0() Dialect {
 func ping() Dialect {
 	return Dialect{
 		Name: "ping", Title: "PingFederate, SCIM provisioner", Concurrency: 4,
-		Quirks:       "capitalized operators in filters, PUT for everything, finds a group by listing all groups",
+		Quirks:       "capitalizes filter operators, uses PUT for all updates, finds a group by listing all groups",
 		httpBehavior: defaultHTTPBehavior("PingFederate"), connectionTest: probePing,
 		users: userBehavior{
 			mapping:    slices.Concat(identityAttrs(), []attribute{emailAttr("work")}, profileAttrs(), employmentAttrs()),
@@ -282,8 +274,7 @@ func ping() Dialect {
 func pocketID() Dialect {
 	return Dialect{
 		Name: "pocket-id", Title: "Pocket ID", Concurrency: 1,
-		Quirks: "reads everything in pages of 1,000 before each cycle and compares by externalId; PUT; the real one deletes " +
-			"whatever it does not know, this one only what is its own",
+		Quirks:       "reads all resources in pages of 1,000 before each cycle, matches them by externalId and updates them with PUT; the real product deletes all unknown resources, but the simulator deletes only its own",
 		httpBehavior: defaultHTTPBehavior("pocket-id"), connectionTest: probePocketID,
 		users: userBehavior{
 			mapping:    slices.Concat(identityAttrs(), []attribute{emailAttr("work")}),

@@ -91,13 +91,13 @@ func (s *session) createUser(ctx context.Context, key int) error {
 	}
 	got := resourceValues(h.mapping, r)
 	if created && stringAttr(r, "userName") != "" {
-		s.reportMismatches(p.UserName, "the answer to POST", want, got)
+		s.reportMismatches(p.UserName, "the POST response", want, got)
 	}
 	if created {
 		got = want
 	}
 	if id := stringAttr(r, "id"); id == k.deletedID {
-		s.findings.add(KindExtra, p.UserName, "was deleted, and is there again under the same id")
+		s.findings.add(KindExtra, p.UserName, "was deleted but reappeared with the same ID")
 	}
 	*k = knownUser{id: stringAttr(r, "id"), values: got, confirmed: created}
 	return nil
@@ -128,7 +128,7 @@ func (s *session) refreshUser(ctx context.Context, key int) (missing bool, err e
 	}
 	got := resourceValues(h.mapping, r)
 	if k.confirmed {
-		s.reportMismatches(p.UserName, "a read before a change", k.values, got)
+		s.reportMismatches(p.UserName, "the GET before an update", k.values, got)
 	}
 	k.values = got
 	return false, nil

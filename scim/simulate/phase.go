@@ -22,7 +22,7 @@ func (r *permanentError) Error() string { return r.kind + ": " + r.detail }
 
 // newRejectionError returns the error for a request that the server rejected.
 func newRejectionError(r *request, resp *response) error {
-	return &permanentError{KindRejected, r.String() + " was answered " + statusText(resp)}
+	return &permanentError{KindRejected, r.String() + " returned status " + statusText(resp)}
 }
 
 // A task is attempted up to maxRounds times. Real IdPs retry in their next cycle, 40 minutes later. The simulator

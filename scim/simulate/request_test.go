@@ -153,7 +153,7 @@ func TestUpdateGroup_splitsIntoBatches(t *testing.T) {
 		d, _ := FindDialect(name)
 		requests := d.groups.update(groupChange{id: "9", added: many, removed: many, batchSize: 2})
 		if len(requests) != want {
-			t.Errorf("%s: %d requests for 7 and 7 members, 2 at once; want %d", name, len(requests), want)
+			t.Errorf("%s: %d requests to add 7 and remove 7 members in batches of 2, want %d", name, len(requests), want)
 		}
 	}
 }
@@ -186,11 +186,11 @@ func TestDialects_areComplete(t *testing.T) {
 	seen := make(map[string]bool)
 	for _, d := range Dialects() {
 		if d.Name == "" || d.Title == "" || d.Quirks == "" || d.Concurrency < 1 || seen[d.Name] {
-			t.Errorf("%q is incomplete, or there twice", d.Name)
+			t.Errorf("%q is incomplete or a duplicate", d.Name)
 		}
 		seen[d.Name] = true
 		if m := d.httpBehavior; m.maxAttempts < 2 || m.timeout == 0 || m.retryDelay == 0 || m.accept == "" || m.contentType == "" {
-			t.Errorf("%s: manner %+v is incomplete", d.Name, m)
+			t.Errorf("%s: HTTP behavior %+v is incomplete", d.Name, m)
 		}
 		lookups := []lookup{d.users.find}
 		if d.SupportsGroups() {
@@ -198,7 +198,7 @@ func TestDialects_areComplete(t *testing.T) {
 		}
 		for _, l := range lookups {
 			if l.attr == "" || l.operator == "" && l.pageSize == 0 {
-				t.Errorf("%s: look-up %+v is incomplete", d.Name, l)
+				t.Errorf("%s: lookup %+v is incomplete", d.Name, l)
 			}
 		}
 	}

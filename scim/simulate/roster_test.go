@@ -19,7 +19,7 @@ func TestRoster_isDeterministic(t *testing.T) {
 	one, other := p.initialRoster(), p.initialRoster()
 	for cycle := range 4 {
 		if !reflect.DeepEqual(one, other) {
-			t.Fatalf("two rosters of one seed differ in cycle %d", cycle)
+			t.Fatalf("two rosters with the same seed differ in cycle %d", cycle)
 		}
 		before := one.clone()
 		next := p.nextRoster(one, cycle+1)
@@ -30,7 +30,7 @@ func TestRoster_isDeterministic(t *testing.T) {
 	}
 	q := newTestPlan(entra(), 8, 120, 12)
 	if reflect.DeepEqual(p.initialRoster(), q.initialRoster()) {
-		t.Error("another seed made the same directory")
+		t.Error("a different seed produced the same directory")
 	}
 }
 
@@ -57,17 +57,17 @@ func checkRoster(t *testing.T, p *plan, r *Roster) {
 	for i := range r.People {
 		n := &r.People[i]
 		if n.Deleted && !p.deletes {
-			t.Fatalf("%s is deleted, but this provider deletes nobody", n.UserName)
+			t.Fatalf("%s is deleted, but this IdP never deletes users", n.UserName)
 		}
 		if n.Deleted {
 			continue
 		}
 		if key := strings.ToLower(n.UserName); names[key] || ids[n.ExternalID] {
-			t.Fatalf("%s is there twice", n.UserName)
+			t.Fatalf("duplicate user %s", n.UserName)
 		}
 		names[strings.ToLower(n.UserName)], ids[n.ExternalID] = true, true
 		if n.Manager != noManager && (n.Manager == i || r.People[n.Manager].Deleted) {
-			t.Fatalf("%s reports to %d, who is gone or the same person", n.UserName, n.Manager)
+			t.Fatalf("%s reports to %d, who is deleted or the same person", n.UserName, n.Manager)
 		}
 	}
 	teams := make(map[string]bool)
@@ -77,12 +77,12 @@ func checkRoster(t *testing.T, p *plan, r *Roster) {
 			continue
 		}
 		if teams[team.Name] {
-			t.Fatalf("team %s is there twice", team.Name)
+			t.Fatalf("duplicate team %s", team.Name)
 		}
 		teams[team.Name] = true
 		for m := range team.Members {
 			if r.People[m].Deleted {
-				t.Fatalf("team %s has a member who is gone", team.Name)
+				t.Fatalf("team %s has a deleted member", team.Name)
 			}
 		}
 	}
@@ -126,7 +126,7 @@ func TestRoster_generatesEveryKindOfChange(t *testing.T) {
 		"dissolved", "joined", "left",
 	} {
 		if counts[kind] == 0 {
-			t.Errorf("nothing was %s in three cycles", kind)
+			t.Errorf("the change \"%s\" did not occur in three cycles", kind)
 		}
 	}
 }

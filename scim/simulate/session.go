@@ -80,7 +80,7 @@ func (s *session) runProbeStep(ctx context.Context, step probeStep, ids map[stri
 		ids[step.saveIDAs] = stringAttr(body, "id")
 	}
 	if total, ok := body["totalResults"].(float64); step.wantEmpty && (!ok || total != 0) {
-		return &permanentError{KindBadResponse, r.String() + ": this finds nothing, so totalResults must be 0"}
+		return &permanentError{KindBadResponse, r.String() + ": totalResults must be 0 because no resource matches"}
 	}
 	return nil
 }
@@ -107,12 +107,12 @@ func (s *session) listPage(ctx context.Context, r request) (entries []resource, 
 	for _, row := range rows {
 		entry, ok := row.(resource)
 		if !ok || stringAttr(entry, "id") == "" {
-			return nil, nil, &permanentError{KindBadResponse, r.String() + ": an entry of the list has no id"}
+			return nil, nil, &permanentError{KindBadResponse, r.String() + ": a resource in the list has no id"}
 		}
 		entries = append(entries, entry)
 	}
 	if _, ok := body["totalResults"].(float64); !ok {
-		return nil, nil, &permanentError{KindBadResponse, r.String() + ": totalResults is no number"}
+		return nil, nil, &permanentError{KindBadResponse, r.String() + ": totalResults is not a number"}
 	}
 	return entries, body, nil
 }
@@ -129,7 +129,7 @@ func (s *session) listAll(ctx context.Context, path string, count int, query ...
 		}
 		for _, e := range entries {
 			if id := stringAttr(e, "id"); seen[id] {
-				s.findings.add(KindDuplicate, resourceName(e), "is on two pages of the list "+path)
+				s.findings.add(KindDuplicate, resourceName(e), "appears more than once when paging through "+path)
 			} else {
 				seen[id] = true
 				all = append(all, e)
@@ -138,7 +138,7 @@ func (s *session) listAll(ctx context.Context, path string, count int, query ...
 		start += len(entries)
 		if total := int(body["totalResults"].(float64)); start > total || len(entries) == 0 {
 			if len(all) < total {
-				s.findings.add(KindBadResponse, r.String(), fmt.Sprintf("totalResults is %d, but the pages have %d", total, len(all)))
+				s.findings.add(KindBadResponse, r.String(), fmt.Sprintf("totalResults is %d, but the pages contain %d resources", total, len(all)))
 			}
 			return all, nil
 		}
@@ -174,7 +174,7 @@ func (s *session) findOrCreate(ctx context.Context, c *createSpec) (r resource, 
 				return r, false, err
 			}
 			if conflict {
-				return nil, false, &permanentError{KindRejected, "was refused with 409, but there is no such object: " + c.find.attr + " " + quote(c.key)}
+				return nil, false, &permanentError{KindRejected, "was rejected with status 409, but no resource exists with " + c.find.attr + " " + quote(c.key)}
 			}
 		}
 		var resp response
@@ -220,11 +220,11 @@ func (s *session) findResource(ctx context.Context, c *createSpec) (resource, er
 		case value == c.key, c.find.attr != "externalId" && strings.EqualFold(value, c.key):
 			matches = append(matches, e)
 		case c.find.operator != "":
-			s.findings.add(KindBadResponse, resourceName(e), "was in the answer to "+c.find.attr+" eq "+quote(c.key))
+			s.findings.add(KindBadResponse, resourceName(e), "was returned for the non-matching filter "+c.find.attr+" eq "+quote(c.key))
 		}
 	}
 	if len(matches) > 1 {
-		s.findings.add(KindDuplicate, c.key, fmt.Sprintf("is there %d times", len(matches)))
+		s.findings.add(KindDuplicate, c.key, fmt.Sprintf("exists %d times", len(matches)))
 	}
 	if len(matches) == 0 {
 		return nil, nil
@@ -287,7 +287,7 @@ func (s *session) sendAll(ctx context.Context, requests []request) error {
 	return nil
 }
 
-var errNotFound = &permanentError{KindLost, "the server acknowledged it, and now answers 404"}
+var errNotFound = &permanentError{KindLost, "was acknowledged by the server, but now returns status 404"}
 
 // deleteResource deletes a resource. A 404 counts as success if an earlier attempt may have deleted the resource.
 func (s *session) deleteResource(ctx context.Context, path string, confirmed bool) error {

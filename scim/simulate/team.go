@@ -181,7 +181,7 @@ func (s *session) refreshGroup(ctx context.Context, key int) error {
 	}
 	name := stringAttr(r, "displayName")
 	if k.confirmed && name != k.name {
-		s.findings.add(KindMismatch, t.Name, "is called "+quote(name)+" in a read before a change, not "+quote(k.name))
+		s.findings.add(KindMismatch, t.Name, "has the name "+quote(name)+" in the GET before an update, instead of "+quote(k.name))
 	}
 	k.name = name
 	if len(h.readQuery) > 0 { // the query excludes the members
@@ -189,7 +189,7 @@ func (s *session) refreshGroup(ctx context.Context, key int) error {
 	}
 	members := s.rosterMembers(r)
 	if k.confirmed && !maps.Equal(members, k.members) {
-		s.findings.add(KindMismatch, t.Name, "has other members in a read before a change than were acknowledged")
+		s.findings.add(KindMismatch, t.Name, "has different members in the GET before an update than the server acknowledged")
 	}
 	k.members = members
 	return nil

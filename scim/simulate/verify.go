@@ -53,7 +53,7 @@ func (s *session) verifyCursors(ctx context.Context, listed []resource) error {
 		}
 		for _, e := range entries {
 			if seen[stringAttr(e, "id")] {
-				s.findings.add(KindDuplicate, resourceName(e), "came twice in a walk by cursor")
+				s.findings.add(KindDuplicate, resourceName(e), "appears twice with cursor pagination")
 			}
 			seen[stringAttr(e, "id")] = true
 		}
@@ -63,12 +63,12 @@ func (s *session) verifyCursors(ctx context.Context, listed []resource) error {
 	}
 	for _, e := range listed {
 		if !seen[stringAttr(e, "id")] {
-			s.findings.add(KindLost, resourceName(e), "did not come in a walk by cursor")
+			s.findings.add(KindLost, resourceName(e), "is missing with cursor pagination")
 		}
 		delete(seen, stringAttr(e, "id"))
 	}
 	if len(seen) > 0 {
-		s.findings.add(KindExtra, "users", fmt.Sprintf("%d came in a walk by cursor that are in no list", len(seen)))
+		s.findings.add(KindExtra, "users", fmt.Sprintf("include %d that appear with cursor pagination but not with index pagination", len(seen)))
 	}
 	return nil
 }
@@ -121,7 +121,7 @@ func (s *session) verifyGroups(listed []resource) {
 		}
 		delete(byID, k.id)
 		if name := stringAttr(r, "displayName"); name != t.Name {
-			s.findings.add(KindMismatch, t.Name, "is called "+quote(name)+" in the list of groups")
+			s.findings.add(KindMismatch, t.Name, "has the name "+quote(name)+" in the list of groups")
 		}
 	}
 	s.reportLeftovers(byID, func(name string) bool {
@@ -144,9 +144,9 @@ func (s *session) indexSimulated(listed []resource) map[string]resource {
 func (s *session) reportLeftovers(byID map[string]resource, inRoster func(name string) bool) {
 	for id, r := range byID {
 		if inRoster(resourceName(r)) {
-			s.findings.add(KindDuplicate, resourceName(r), "is there once more, with id "+id)
+			s.findings.add(KindDuplicate, resourceName(r), "has a duplicate with ID "+id)
 		} else {
-			s.findings.add(KindExtra, resourceName(r), "should not be there")
+			s.findings.add(KindExtra, resourceName(r), "should not exist")
 		}
 	}
 }
@@ -199,13 +199,13 @@ func (s *session) verifyMembers(ctx context.Context, key int) error {
 	}
 	for _, m := range sortedKeys(t.Members) {
 		if id := s.people[m].id; !actual[id] {
-			s.findings.add(KindLost, t.Name, "lacks the member "+s.roster.People[m].UserName)
+			s.findings.add(KindLost, t.Name, "is missing the member "+s.roster.People[m].UserName)
 		} else {
 			delete(actual, id)
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(actual)) {
-		s.findings.add(KindExtra, t.Name, "has the member "+id+", who left or never was in it")
+		s.findings.add(KindExtra, t.Name, "has the member "+id+", who was removed or never added")
 	}
 	return nil
 }
@@ -219,7 +219,7 @@ func (s *session) verifyUser(ctx context.Context, key int, wantGroups map[string
 	if missing {
 		return errNotFound
 	}
-	s.reportMismatches(p.UserName, "its own address", s.desiredValues(key, true), resourceValues(s.Dialect.users.mapping, r))
+	s.reportMismatches(p.UserName, "the GET by ID", s.desiredValues(key, true), resourceValues(s.Dialect.users.mapping, r))
 	list, ok := r["groups"].([]any)
 	if !ok { // not all servers return User.groups
 		return nil
@@ -230,7 +230,7 @@ func (s *session) verifyUser(ctx context.Context, key int, wantGroups map[string
 		gotGroups[stringAttr(g, "value")] = true
 	}
 	if !maps.Equal(gotGroups, wantGroups) {
-		s.findings.add(KindMismatch, p.UserName, fmt.Sprintf("shows %d groups, not the %d that have the user as member", len(gotGroups), len(wantGroups)))
+		s.findings.add(KindMismatch, p.UserName, fmt.Sprintf("lists %d groups, which do not match the %d groups that have the user as a member", len(gotGroups), len(wantGroups)))
 	}
 	return nil
 }

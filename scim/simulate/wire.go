@@ -65,7 +65,7 @@ func (resp *response) resource() (resource, error) {
 	}
 	var r resource
 	if err := json.Unmarshal(resp.body, &r); err != nil {
-		return nil, fmt.Errorf("status %d with a body that is no JSON object: %w", resp.status, err)
+		return nil, fmt.Errorf("response with status %d is not a JSON object: %w", resp.status, err)
 	}
 	return r, nil
 }
@@ -82,7 +82,7 @@ func (resp *response) detail() string {
 
 // errUnavailable marks temporary failures, which a retry may fix: connection errors, timeouts, and 429 or 5xx responses
 // other than 501.
-var errUnavailable = errors.New("the server did not do it")
+var errUnavailable = errors.New("server unavailable")
 
 // send sends a request and retries until it gets a definitive response. If all attempts fail, the error wraps
 // errUnavailable. A POST is sent only once, because only the caller can check whether it took effect and decide whether
@@ -186,7 +186,7 @@ func (c *scimClient) roundTrip(ctx context.Context, r request) (response, http.H
 	defer resp.Body.Close()
 	raw, err := readBody(resp)
 	if err != nil {
-		return response{}, nil, fmt.Errorf("the answer broke off: %w", err)
+		return response{}, nil, fmt.Errorf("read response body: %w", err)
 	}
 	return response{status: resp.StatusCode, body: raw}, resp.Header, nil
 }
@@ -217,7 +217,7 @@ func readBody(resp *http.Response) ([]byte, error) {
 	}
 	raw, err := io.ReadAll(io.LimitReader(body, maxResponseBytes+1))
 	if err == nil && len(raw) > maxResponseBytes {
-		err = fmt.Errorf("more than %d bytes", maxResponseBytes)
+		err = fmt.Errorf("body is larger than %d bytes", maxResponseBytes)
 	}
 	return raw, err
 }

@@ -62,20 +62,20 @@ func TestClient_retriesTemporaryFailures(t *testing.T) {
 		status   int  // 0 if errUnavailable is expected
 		retried  bool // expected value of response.retried
 	}{
-		{"at once", "GET", []http.HandlerFunc{respondWith(200)}, 1, 200, false},
+		{"first attempt succeeds", "GET", []http.HandlerFunc{respondWith(200)}, 1, 200, false},
 		{"after 429 and 503", "PATCH", []http.HandlerFunc{busy, down, respondWith(204)}, 3, 204, true},
-		{"after a cut connection", "DELETE", []http.HandlerFunc{dropConnection, respondWith(404)}, 2, 404, true},
-		{"a refusal is a refusal", "PUT", []http.HandlerFunc{respondWith(400)}, 1, 400, false},
-		{"what is not there stays away", "PATCH", []http.HandlerFunc{respondWith(501)}, 1, 501, false},
-		{"until patience ends", "PUT", []http.HandlerFunc{respondWith(500)}, 4, 0, false},
-		{"a POST only once", "POST", []http.HandlerFunc{dropConnection, respondWith(201)}, 1, 0, false},
+		{"after a dropped connection", "DELETE", []http.HandlerFunc{dropConnection, respondWith(404)}, 2, 404, true},
+		{"400 is not retried", "PUT", []http.HandlerFunc{respondWith(400)}, 1, 400, false},
+		{"501 is not retried", "PATCH", []http.HandlerFunc{respondWith(501)}, 1, 501, false},
+		{"all attempts fail", "PUT", []http.HandlerFunc{respondWith(500)}, 4, 0, false},
+		{"POST is not retried", "POST", []http.HandlerFunc{dropConnection, respondWith(201)}, 1, 0, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			var calls atomic.Int64
 			client := newTestClient(t, "entra", handlerSequence(&calls, c.handlers...))
 			resp, err := client.send(t.Context(), request{method: c.method, path: "/Users/1", body: resource{}})
 			if calls.Load() != c.calls || resp.status != c.status || resp.retried != c.retried || errors.Is(err, errUnavailable) != (c.status == 0) {
-				t.Errorf("asked %d times, %d (unsure %t), %v", calls.Load(), resp.status, resp.retried, err)
+				t.Errorf("%d requests, status %d (retried %t), error %v", calls.Load(), resp.status, resp.retried, err)
 			}
 			if got := int64(client.stats.requestCount()); got != c.calls {
 				t.Errorf("counted %d requests", got)
@@ -102,10 +102,10 @@ func TestClient_computesBackoff(t *testing.T) {
 		cancel()
 		client := &scimClient{httpBehavior: d.httpBehavior, maxWait: time.Hour}
 		if err := client.waitForRetry(ctx, c.attempt, c.retryAfter); !errors.Is(err, context.Canceled) || time.Since(start) > time.Second {
-			t.Errorf("%s does not stop when the run does: %v", c.dialect, err)
+			t.Errorf("%s keeps waiting after the context is canceled: %v", c.dialect, err)
 		}
 		if got := client.backoff(c.attempt, c.retryAfter); got != c.want {
-			t.Errorf("%s waits %s before try %d with hint %s, not %s", c.dialect, got, c.attempt+1, c.retryAfter, c.want)
+			t.Errorf("%s waits %s before attempt %d with Retry-After %s, want %s", c.dialect, got, c.attempt+1, c.retryAfter, c.want)
 		}
 	}
 	client := &scimClient{httpBehavior: httpBehavior{throttleDelay: 5 * time.Minute}}
@@ -203,7 +203,7 @@ func TestRun_failsEarly(t *testing.T) {
 	t.Cleanup(unauthorized.Close)
 	d, _ := FindDialect("auth0")
 	for name, base := range map[string]string{
-		"nobody listens": "http://" + closed.Addr().String(), "wrong token": unauthorized.URL, "no address": "us.example.com", "nothing": "",
+		"connection refused": "http://" + closed.Addr().String(), "wrong token": unauthorized.URL, "no address": "us.example.com", "nothing": "",
 	} {
 		report, err := Run(t.Context(), Config{Dialect: d, Base: base, Users: 3, Token: seal.NewSecret("x")})
 		if err == nil || report == nil || report.Equal {
@@ -211,12 +211,12 @@ func TestRun_failsEarly(t *testing.T) {
 		}
 	}
 	if calls.Load() != 1 {
-		t.Errorf("%d requests with a refused token", calls.Load())
+		t.Errorf("%d requests with a rejected token, want 1", calls.Load())
 	}
 	if _, err := Run(t.Context(), Config{Dialect: d, Base: unauthorized.URL}); err == nil {
-		t.Error("a run without users is no run")
+		t.Error("a run without users succeeded")
 	}
 	if _, err := Run(t.Context(), Config{Base: unauthorized.URL, Users: 1}); err == nil {
-		t.Error("a run without a dialect is no run")
+		t.Error("a run without a dialect succeeded")
 	}
 }

@@ -97,7 +97,7 @@ func TestRecorder_writesFailuresOnFlush(t *testing.T) {
 		t.Errorf("acme has %v", rows)
 	}
 	if len(s.rows("globex")) != 1 {
-		t.Error("globex lacks its row")
+		t.Error("the row for globex is missing")
 	}
 	s.tick()
 	if commands := s.takeCommands(); len(commands) != 0 || s.buffered != 0 || len(s.failures) != 0 {
@@ -119,7 +119,7 @@ func TestRecorder_limitsRowsPerOrganization(t *testing.T) {
 		t.Fatalf("%d rows, the last is %q", len(rows), rows[0].Detail)
 	}
 	if len(s.rows("globex")) != 1 {
-		t.Error("globex lacks its row")
+		t.Error("the row for globex is missing")
 	}
 	// The limit resets in the next second. Rows that are suppressed after that second's rows were flushed are reported
 	// in the following second.
@@ -156,7 +156,7 @@ func TestRecorder_limitsBufferAndCommandSize(t *testing.T) {
 	s.tick()
 	s.Add("late", row)
 	if s.buffered != maxFailures {
-		t.Errorf("%d rows wait", s.buffered)
+		t.Errorf("%d rows are buffered", s.buffered)
 	}
 	s.SetUnavailable(false)
 	s.takeCommands()
@@ -282,13 +282,13 @@ func TestRecorder_reportsManyTokensEarly(t *testing.T) {
 	use(command.MaxTokenUses-1, 1)
 	s.tick()
 	if commands := s.takeCommands(); len(commands) != 0 {
-		t.Error("too early")
+		t.Error("uses were flushed below the threshold")
 	}
 	use(command.MaxTokenUses+1, 2)
 	select {
 	case <-s.flushNow:
 	default:
-		t.Error("nobody was woken")
+		t.Error("no early flush was requested")
 	}
 	s.tick()
 	if commands := s.takeCommands(); len(commands) != 2 || countUses(t, commands) != command.MaxTokenUses+1 {
@@ -303,13 +303,13 @@ func TestRecorder_reportsManyTokensEarly(t *testing.T) {
 	use(10, 4)
 	s.flush(t.Context(), true)
 	if commands := s.takeCommands(); countUses(t, commands) != command.MaxTokenUses+1 {
-		t.Errorf("the minute after: %d", countUses(t, commands))
+		t.Errorf("%d uses in the next cycle", countUses(t, commands))
 	}
 	for i := range maxUsedTokens + 10 {
 		s.RecordUse("acme", directory.TokenID(fmt.Sprint("x", i)), 5, "")
 	}
 	if len(s.uses) != maxUsedTokens {
-		t.Errorf("%d tokens are remembered", len(s.uses))
+		t.Errorf("%d tokens are tracked", len(s.uses))
 	}
 }
 
@@ -337,7 +337,7 @@ func TestRecorder_flushWaitsForLeader(t *testing.T) {
 			start := time.Now()
 			r.Flush(ctx)
 			if rows, elapsed := len(a.rows("acme")), time.Since(start); rows != want || elapsed > min(timeout, 3*time.Second) {
-				t.Errorf("%d rows after %s, with %s to go", rows, elapsed, timeout)
+				t.Errorf("%d rows after %s with a timeout of %s", rows, elapsed, timeout)
 			}
 		})
 	}
@@ -370,7 +370,7 @@ func TestRecorder_flushesInBackground(t *testing.T) {
 	running.Wait()
 	r.Flush(t.Context())
 	if one, _ := a.FSM.View().TokenByHash(seal.HashToken("one")); one.LastUsed == 0 {
-		t.Error("the last flush left a use out")
+		t.Error("the final flush did not write the token use")
 	}
 }
 

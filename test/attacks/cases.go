@@ -37,53 +37,53 @@ func discoveryTests(number, minCount int) testRef {
 var cases = [...]attack{
 	1:  {"unsigned token, or signed with the public key as a shared secret", []testRef{responseTests(1, 3)}},
 	2:  {"token signed with the key of another tenant's provider under the same kid", []testRef{responseTests(2, 4)}},
-	3:  {"keys that are for encryption, weak, or of another algorithm", []testRef{responseTests(3, 3)}},
+	3:  {"keys that are weak, meant for encryption, or for another algorithm", []testRef{responseTests(3, 3)}},
 	4:  {"issuer that differs by slash, letter case or tenant", []testRef{responseTests(4, 3), discoveryTests(4, 2)}},
 	5:  {"audience or authorized party is another client", []testRef{responseTests(5, 4)}},
-	6:  {"nonce missing, other, or of another browser", []testRef{responseTests(6, 2), {httpapi, "TestAttack06_nonceOfAnotherBrowser", 1}}},
-	7:  {"token from the future, from long ago, or without times", []testRef{responseTests(7, 6)}},
+	6:  {"nonce that is missing, wrong, or from another browser", []testRef{responseTests(6, 2), {httpapi, "TestAttack06_nonceOfAnotherBrowser", 1}}},
+	7:  {"token from the future, from long ago, or without timestamps", []testRef{responseTests(7, 6)}},
 	8:  {"subject missing, empty, too long or a number", []testRef{responseTests(8, 4)}},
-	9:  {"claims twice, or in look-alike letters", []testRef{responseTests(9, 2)}},
-	10: {"hash of access token or code does not fit", []testRef{responseTests(10, 2)}},
-	11: {"userinfo about somebody else, or overriding the token", []testRef{responseTests(11, 4)}},
-	12: {"logout or access token as ID token, and the other way round", []testRef{
+	9:  {"duplicate claims, or claim names with look-alike characters", []testRef{responseTests(9, 2)}},
+	10: {"access token hash or code hash does not match", []testRef{responseTests(10, 2)}},
+	11: {"userinfo that describes another user or overrides the token", []testRef{responseTests(11, 4)}},
+	12: {"logout or access token used as an ID token, and vice versa", []testRef{
 		responseTests(12, 6), {httpapi, "TestAttack12_tokensOfWrongTypeAreRejected", 12},
 	}},
-	13: {"callback of another browser, or without a transaction", []testRef{{httpapi, "TestAttack13_callbackFromAnotherBrowser", 5}}},
-	14: {"transaction of one connection at the callback of another", []testRef{{httpapi, "TestAttack14_callbackForAnotherConnection", 1}}},
-	15: {"mix-up at a shared redirect URI, honest provider names itself", []testRef{
+	13: {"callback from another browser, or without a transaction", []testRef{{httpapi, "TestAttack13_callbackFromAnotherBrowser", 5}}},
+	14: {"one connection's transaction used at another connection's callback", []testRef{{httpapi, "TestAttack14_callbackForAnotherConnection", 1}}},
+	15: {"mix-up at a shared redirect URI; the honest provider sends its issuer", []testRef{
 		responseTests(15, 1), {httpapi, "TestAttack15_mixUpAtSharedRedirectURI", 3},
 	}},
-	16: {"mix-up where the provider does not name itself", []testRef{
+	16: {"mix-up where the provider does not send its issuer", []testRef{
 		{httpapi, "TestAttack16_mixUpWithoutIssuer", 1}, {httpapi, "TestAttack16_sharedRedirectURIRequiresReview", 1},
 		{httpapi, "TestAttack16_issStaysRequiredAtSharedRedirectURI", 1},
 	}},
 	17: {"discovery names another provider's authorization endpoint", []testRef{{httpapi, "TestAttack17_redirectPerConnection", 1}}},
-	18: {"answer names no issuer though the provider announces to", []testRef{responseTests(18, 1)}},
-	19: {"parameters of the callback twice", []testRef{responseTests(19, 1), {httpapi, "TestAttack19_duplicateParametersAreRejected", 4}}},
-	20: {"callback replayed, also on two nodes at once", []testRef{
+	18: {"response has no issuer although the provider advertises it", []testRef{responseTests(18, 1)}},
+	19: {"duplicate callback parameters", []testRef{responseTests(19, 1), {httpapi, "TestAttack19_duplicateParametersAreRejected", 4}}},
+	20: {"replayed callback, including on two nodes at once", []testRef{
 		{httpapi, "TestAttack20_replay", 1}, {httpapi, "TestAttack20_replayOnTwoNodesAtOnce", 1},
 		{e2e, "TestAttack20_callbackOnTwoNodesAtOnce", 1},
 	}},
 	21: {"callback after the connection was disabled or changed", []testRef{{httpapi, "TestAttack21_connectionChangedDuringSignIn", 6}}},
-	22: {"transaction cookie tampered, expired, of another region or name", []testRef{{httpapi, "TestAttack22_transactionCookie", 7}}},
+	22: {"transaction cookie that is modified, expired, renamed or cross-region", []testRef{{httpapi, "TestAttack22_transactionCookie", 7}}},
 	23: {"provider that ignores the PKCE challenge", []testRef{{httpapi, "TestAttack23_idpIgnoresPKCE", 4}}},
-	24: {"one tenant's provider asserts an address of another tenant", []testRef{{httpapi, "TestAttack24_emailFromAnotherTenant", 1}}},
-	25: {"same host, other directory tenant", []testRef{
+	24: {"one tenant's provider asserts another tenant's email address", []testRef{{httpapi, "TestAttack24_emailFromAnotherTenant", 1}}},
+	25: {"same host, different directory tenant", []testRef{
 		{httpapi, "TestAttack25_otherEntraTenant", 5}, {httpapi, "TestAttack25_emailReassignedWithinTenant", 1},
 	}},
-	26: {"authority for all tenants submitted", []testRef{{httpapi, "TestAttack26_multiTenantIssuerIsRejected", 1}}},
-	27: {"account outside of the organization at a provider that all share", []testRef{{httpapi, "TestAttack27_googleAccountOutsideHostedDomain", 13}}},
-	28: {"new subject with the address of a linked user", []testRef{{httpapi, "TestAttack28_reusedEmailAddress", 1}}},
-	29: {"victim's address, not verified", []testRef{responseTests(29, 1)}},
-	30: {"account registered in advance with the victim's address", []testRef{{httpapi, "TestAttack30_accountPreHijacking", 4}}},
-	31: {"addresses that look like others", []testRef{{httpapi, "TestAttack31_lookalikeEmailAddresses", 14}}},
+	26: {"multi-tenant authority submitted", []testRef{{httpapi, "TestAttack26_multiTenantIssuerIsRejected", 1}}},
+	27: {"account from outside the organization at a shared provider", []testRef{{httpapi, "TestAttack27_googleAccountOutsideHostedDomain", 13}}},
+	28: {"new subject with the email address of a linked user", []testRef{{httpapi, "TestAttack28_reusedEmailAddress", 1}}},
+	29: {"victim's email address, unverified", []testRef{responseTests(29, 1)}},
+	30: {"account preregistered with the victim's email address", []testRef{{httpapi, "TestAttack30_accountPreHijacking", 4}}},
+	31: {"look-alike email addresses", []testRef{{httpapi, "TestAttack31_lookalikeEmailAddresses", 14}}},
 	32: {"user name of the administrator or the root user", []testRef{{httpapi, "TestAttack32_rootUser", 1}}},
-	33: {"deactivated by SCIM, perfect token, just-in-time creation on", []testRef{
+	33: {"user deactivated by SCIM, valid token, just-in-time creation enabled", []testRef{
 		{httpapi, "TestAttack33_deactivated", 1}, {httpapi, "TestAttack33_justInTimeDoesNotRestoreRemovedUsers", 1},
 	}},
-	34: {"foreign or numeric SCIM ids", []testRef{{httpapi, "TestAttack34_idsAreOpaqueAndScopedToOrganization", 11}}},
-	35: {"SCIM changes the address of an invited person", []testRef{{httpapi, "TestAttack35_scimCannotTakeOverInvitedUser", 4}}},
+	34: {"foreign or numeric SCIM IDs", []testRef{{httpapi, "TestAttack34_idsAreOpaqueAndScopedToOrganization", 11}}},
+	35: {"SCIM changes the email address of an invited user", []testRef{{httpapi, "TestAttack35_scimCannotTakeOverInvitedUser", 4}}},
 	36: {"deactivation while 100 requests are in flight on all nodes", []testRef{{e2e, "TestAttack36_deactivationUnderLoad", 1}}},
 	37: {"node cut off from its leader while a user is deactivated", []testRef{
 		{e2e, "TestAttack37_nodeCutOffFromItsLeader", 2}, {e2e, "TestAttack37_pausedNode", 1},
@@ -96,7 +96,7 @@ var cases = [...]attack{
 		responseTests(39, 1), discoveryTests(39, 1), {egress, "TestAttack39_redirectIsNotFollowed", 1}, {connection, "TestAttack39_discoveryRedirects", 1},
 		{httpapi, "TestAttack39_redirectToInternalAddress", 4}, {httpapi, "TestAttack39_redirectDuringRegistration", 1},
 	}},
-	40: {"DNS answers that change between check and connection", []testRef{
+	40: {"DNS records that change between check and connection (rebinding)", []testRef{
 		{egress, "TestAttack40_rebinding", 1}, {httpapi, "TestAttack40_rebindingAtRegistration", 31},
 		{httpapi, "TestAttack40_rebindingDuringSignIn", 4},
 	}},
@@ -107,14 +107,14 @@ var cases = [...]attack{
 	42: {"ten thousand tokens with unknown kids", []testRef{
 		{httpapi, "TestAttack42_unknownKeyIDsCannotForceKeyFetches", 1}, {httpapi, "TestAttack42_unknownKeys", 1},
 	}},
-	43: {"key set down during rotation, and at a cold start", []testRef{
+	43: {"key set unavailable during rotation or at a cold start", []testRef{
 		{httpapi, "TestAttack43_keysChangeOrFail", 1}, {oidc, "TestAttack43_coldNodeUsesStoredDocuments", 1}, {oidc, "TestAttack43_coldNodeToleratesHangingProvider", 1},
 	}},
-	44: {"token endpoint changed under a kept secret", []testRef{
+	44: {"token endpoint changed while the stored secret is retained", []testRef{
 		{httpapi, "TestAttack44_secretIsNeverSentToAnotherIdP", 1}, {connection, "TestAttack44_connectionDoesNotReuseSecretForAnotherClient", 2},
 		{connection, "TestAttack44_requestDoesNotReuseSecretForAnotherClient", 3},
 	}},
-	45: {"return addresses that leave the origin", []testRef{
+	45: {"return URLs that leave the origin", []testRef{
 		{oidc, "TestAttack45_returnTo", 1}, {oidc, "TestAttack45_redirectCorpusStaysOnOrigin", 1}, {httpapi, "TestAttack45_returnTo", 1},
 		{httpapi, "TestAttack45_openRedirectCorpus", 9}, {httpapi, "TestAttack45_applicationURIsMustMatchExactly", 1},
 	}},
@@ -131,27 +131,27 @@ var cases = [...]attack{
 	50: {"forged identity headers and tricks at forward-auth", []testRef{{httpapi, "TestAttack50_forwardAuthIgnoresSpoofedInput", 22}}},
 	51: {"forged, wrong or replayed logout tokens", []testRef{{httpapi, "TestAttack51_forgedBackChannelLogout", 32}}},
 	52: {"front-channel logout from any site", []testRef{{httpapi, "TestAttack52_forgedFrontChannelLogout", 13}}},
-	53: {"login initiated with a foreign issuer or an evil target", []testRef{
+	53: {"sign-in initiated with a foreign issuer or a malicious target", []testRef{
 		{httpapi, "TestAttack53_maliciousTargetLinkIsIgnored", 1}, {httpapi, "TestAttack53_initiated", 1},
 	}},
-	54: {"probing whether a person exists", []testRef{
+	54: {"probing whether a user exists", []testRef{
 		{httpapi, "TestAttack54_usersCannotBeEnumerated", 10}, {httpapi, "TestAttack54_refusalsAreIndistinguishable", 1}, {httpapi, "TestAttack54_localResponsesAreIdentical", 1},
 	}},
 	55: {"break-glass: guessing, reuse, outsiders, subdomains", []testRef{
 		{httpapi, "TestAttack55_breakGlassRequiresEmailCode", 1}, {httpapi, "TestAttack55_bruteForce", 1}, {httpapi, "TestAttack55_challenges", 1},
 		{httpapi, "TestAttack55_removedBreakGlassAddressIsRefused", 1}, {httpapi, "TestAttack55_breakGlassWhileIdPIsHealthy", 1},
 	}},
-	56: {"identity tied without proof of the first one", []testRef{
+	56: {"second identity linked without proof of the first", []testRef{
 		{httpapi, "TestAttack56_stolenSessionCannotLinkIdentity", 1}, {httpapi, "TestAttack56_keysAreNotForProviderSessions", 1},
 	}},
-	57: {"secrets in logs, traces, metrics, log of the ledger, snapshots", []testRef{
+	57: {"secrets in logs, traces, metrics, the Raft log or snapshots", []testRef{
 		{httpapi, "TestAttack57_applicationFlowsLogNoSensitiveData", 1}, {e2e, "TestAttack57_nothingPersonalIsWritten", 1},
 	}},
 	58: {"provider with a self-signed or wrong certificate", []testRef{
 		{egress, "TestAttack58_certificates", 4}, {httpapi, "TestAttack58_invalidCertificateAtEachEndpoint", 4},
 	}},
-	59: {"revocation of another tenant's people, or for another audience", []testRef{{httpapi, "TestAttack59_forgedTokenRevocation", 26}}},
-	60: {"clock of a node 90 seconds off", []testRef{{cluster, "TestAttack60_follower", 2}, {cluster, "TestAttack60_leader", 2}}},
+	59: {"revocation of another tenant's users, or for another audience", []testRef{{httpapi, "TestAttack59_forgedTokenRevocation", 26}}},
+	60: {"node clock off by 90 seconds", []testRef{{cluster, "TestAttack60_follower", 2}, {cluster, "TestAttack60_leader", 2}}},
 }
 
 // attackRows returns one report row for each attack.

@@ -37,14 +37,14 @@ func TestEvaluate_countsLeafTests(t *testing.T) {
 		want    string
 		missing int
 	}{
-		{"all there", all, "ok    4", 0},
+		{"all tests ran", all, "ok    4", 0},
 		{"a package is missing", all[:2], "LESS  1, see below", 2},
 		{"a subtest is missing", slices.Delete(slices.Clone(all), 2, 3), "LESS  3, see below", 1},
-		{"a longer name is no proof", append(slices.Clone(all[2:]), "pass httpapi TestAttack20_replayLater"), "LESS  3, see below", 1},
-		{"the same name in another package is no proof", append(slices.Clone(all[2:]), "pass oidc TestAttack20_replay"), "LESS  3, see below", 1},
+		{"a longer name does not match", append(slices.Clone(all[2:]), "pass httpapi TestAttack20_replayLater"), "LESS  3, see below", 1},
+		{"the same name in another package does not match", append(slices.Clone(all[2:]), "pass oidc TestAttack20_replay"), "LESS  3, see below", 1},
 		{"one failed", append(slices.Clone(all[:6]), "fail httpapi TestAttacks_answers/20_again", "fail httpapi TestAttacks_answers"), "FAIL  1 of 5", 0},
 		{"one was skipped", append(slices.Clone(all[2:]), "skip httpapi TestAttack20_replay"), "FAIL  1 of 4", 0},
-		{"one above others failed by itself", append(slices.Clone(all[:4]), "fail test/e2e TestAttack20_twoNodes", all[5]), "FAIL  1 of 5", 0},
+		{"only the parent test failed", append(slices.Clone(all[:4]), "fail test/e2e TestAttack20_twoNodes", all[5]), "FAIL  1 of 5", 0},
 		{"nothing ran", nil, "LESS  0, see below", 3},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -69,7 +69,7 @@ func TestUnlistedTests_findsTestsWithoutARow(t *testing.T) {
 		"httpapi TestOIDF_formPost/oidcc-client-test-missing-aud", "oidc TestAttack20_replay",
 	}
 	if got := results.unlistedTests(); !slices.Equal(got, want) {
-		t.Errorf("strays %q", got)
+		t.Errorf("unlistedTests() = %q", got)
 	}
 }
 
@@ -78,7 +78,7 @@ func TestCases_haveUniqueTitlesAndTests(t *testing.T) {
 	titles := map[string]bool{}
 	for _, r := range attackRows() {
 		if r.title == "" || titles[r.title] || len(r.tests) == 0 {
-			t.Errorf("%s: %q with %d proofs", r.name, r.title, len(r.tests))
+			t.Errorf("%s: %q with %d tests", r.name, r.title, len(r.tests))
 		}
 		titles[r.title] = true
 	}

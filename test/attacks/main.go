@@ -66,7 +66,7 @@ func report(out io.Writer, results *testResults) error {
 	}
 	unlisted := results.unlistedTests()
 	for _, name := range unlisted {
-		fmt.Fprintln(out, "in no line:", name)
+		fmt.Fprintln(out, "not listed in any row:", name)
 	}
 	for _, name := range results.failed {
 		if text, ok := results.output[name]; ok {
@@ -75,7 +75,7 @@ func report(out io.Writer, results *testResults) error {
 	}
 	fmt.Fprintf(out, "\nattacks %d/%d   modules of the OpenID Foundation %d/%d\n", attacks, len(cases)-1, certified, modules)
 	if attacks < len(cases)-1 || certified < modules || len(unlisted)+len(results.failed) > 0 {
-		return errors.New("not every test that a line needs has passed")
+		return errors.New("some tests are missing, unlisted or failing")
 	}
 	return nil
 }

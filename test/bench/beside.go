@@ -75,7 +75,7 @@ func (all products) compare(w io.Writer) {
 	if len(all) < 2 {
 		return
 	}
-	fmt.Fprintf(w, "\ntime or memory of %s by that of %s, medians over the rounds\n", all[0].Binary, all[1].Binary)
+	fmt.Fprintf(w, "\ntime or memory of %s relative to %s, medians over the rounds\n", all[0].Binary, all[1].Binary)
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	for _, ours := range all[0].costs {
 		for _, theirs := range all[1].costs {

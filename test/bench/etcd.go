@@ -25,7 +25,7 @@ type etcd struct {
 func startEtcd(ctx context.Context, dir string, ports []string) (*etcd, error) {
 	binary, err := exec.LookPath("etcd")
 	if err != nil {
-		return nil, fmt.Errorf("the etcd yardstick needs Debian's etcd-server (make etcd): %w", err)
+		return nil, fmt.Errorf("the etcd baseline requires Debian's etcd-server; run make etcd: %w", err)
 	}
 	var cluster []string
 	for i := range 3 {

@@ -58,7 +58,7 @@ func (f *feedBench) await(ctx context.Context, userIDs []string) ([]time.Time, e
 		}
 		select {
 		case <-ctx.Done():
-			return nil, fmt.Errorf("%d of %d events came: %w", len(all), len(userIDs), ctx.Err())
+			return nil, fmt.Errorf("received %d of %d events: %w", len(all), len(userIDs), ctx.Err())
 		case <-time.After(10 * time.Millisecond):
 		}
 	}
@@ -98,7 +98,7 @@ func (f *feedBench) measureLatency(ctx context.Context, w io.Writer) error {
 		latencies[i] = max(0, arrivals[0].Sub(responded)) // the webhook may arrive before the response
 	}
 	slices.Sort(latencies)
-	_, err := fmt.Fprintf(w, "from a change's answer to its webhook: p50 %.1f ms, p99 %.1f ms\n", ms(latencies[feedTrials/2]), ms(latencies[feedTrials*99/100]))
+	_, err := fmt.Fprintf(w, "time from response to webhook: p50 %.1f ms, p99 %.1f ms\n", ms(latencies[feedTrials/2]), ms(latencies[feedTrials*99/100]))
 	return err
 }
 
@@ -148,6 +148,6 @@ func (f *feedBench) measureLongPolls(ctx context.Context, w io.Writer) error {
 	busy := cpuPerMinute(idleTime / 2)
 	kibPerPoll := float64(resident()-memory) / longPolls / 1024
 	waiting.Wait()
-	_, err := fmt.Fprintf(w, "%d idle long polls over three nodes: %.1f CPU seconds a minute, %.1f without; %.0f KiB of memory each\n", longPolls, busy, baseline, kibPerPoll)
+	_, err := fmt.Fprintf(w, "%d idle long polls across three nodes: %.1f CPU seconds per minute (%.1f without them); %.0f KiB of memory each\n", longPolls, busy, baseline, kibPerPoll)
 	return errors.Join(err, ctx.Err())
 }

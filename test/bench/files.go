@@ -18,7 +18,7 @@ func measureFiles(ctx context.Context, w io.Writer, p *product) error {
 	if err := region.Run(ctx, p.Binary, "backup", "create", "--out", backup, "--url", node.URL, "--token-file", p.OperatorTokenFile()); err != nil {
 		return err
 	}
-	fmt.Fprintf(w, "a backup takes %.2f s and has %d MiB; a data directory has %d MiB\n", time.Since(began).Seconds(), totalSize(backup)>>20, totalSize(node.Data())>>20)
+	fmt.Fprintf(w, "backup: %.2f s, %d MiB; data directory: %d MiB\n", time.Since(began).Seconds(), totalSize(backup)>>20, totalSize(node.Data())>>20)
 	return os.Remove(backup)
 }
 

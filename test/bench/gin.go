@@ -48,7 +48,7 @@ func awaitListener(ctx context.Context, address string) error {
 		}
 		_ = pause.For(ctx, pollInterval)
 	}
-	return fmt.Errorf("nothing listens on %s", address)
+	return fmt.Errorf("nothing is listening on %s", address)
 }
 
 func ginClients(address string, count int) []client {

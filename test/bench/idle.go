@@ -46,9 +46,9 @@ func measureIdle(ctx context.Context, w io.Writer, all products, dir string, ski
 	for i, p := range all {
 		usage := perMinute(cpuTimer(p.pids)()-starts[i], time.Since(began))
 		p.recordCost(idleRow, usage)
-		fmt.Fprintf(w, "%s%s: three nodes take %.1f CPU seconds a minute", p.label, idleRow, usage)
+		fmt.Fprintf(w, "%s%s: three nodes use %.1f CPU seconds per minute", p.label, idleRow, usage)
 		if etcdUsage > 0 {
-			fmt.Fprintf(w, ", three members of etcd %.1f; ratio %.2f, wanted %s", etcdUsage, usage/etcdUsage, idleGoal.evaluate(usage/etcdUsage))
+			fmt.Fprintf(w, ", three etcd members %.1f; ratio %.2f, wanted %s", etcdUsage, usage/etcdUsage, idleGoal.evaluate(usage/etcdUsage))
 		}
 		fmt.Fprintln(w)
 	}

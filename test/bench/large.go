@@ -80,7 +80,7 @@ func measureLarge(ctx context.Context, w io.Writer, all products, s settings) er
 		}
 		fmt.Fprintf(os.Stderr, "round %d of %d done\n", round+1, largeRounds)
 	}
-	fmt.Fprintf(w, "\nRequests about %d users, medians of %d rounds\n", s.large, largeRounds)
+	fmt.Fprintf(w, "\nRequests with %d users, medians of %d rounds\n", s.large, largeRounds)
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprint(t, "operation\tclients\trequests/s\tp50 ms\tp99 ms\tCPU µs/op, all nodes\tallocations/op, all nodes\twanted p50\t\n")
 	for _, row := range rows {
@@ -179,7 +179,7 @@ func (p *product) listAllUsers() (users, pages int, err error) {
 		pages++
 		for _, r := range page.Resources {
 			if seen[r.ID] {
-				return 0, pages, fmt.Errorf("%s came twice", r.ID)
+				return 0, pages, fmt.Errorf("user %s was listed twice", r.ID)
 			}
 			seen[r.ID] = true
 		}
@@ -194,7 +194,7 @@ func (p *product) listAllUsers() (users, pages int, err error) {
 func (p *product) checkAllSeen(seen map[string]bool) error {
 	for _, id := range p.users {
 		if !seen[id] {
-			return fmt.Errorf("the walk missed %s", id)
+			return fmt.Errorf("user %s was not listed", id)
 		}
 	}
 	return nil

@@ -52,16 +52,16 @@ func dispatch() error {
 	}
 	var s settings
 	var counts string
-	flag.StringVar(&s.binary, "binary", "bin/domicile", "the domicile binary")
-	flag.StringVar(&s.beside, "beside", "", "the binary of another release, to compare each row with; takes twice as long")
-	flag.IntVar(&s.rounds, "rounds", 5, "interleaved rounds at 64 clients, and of the group of everybody; other client counts take half as many")
-	flag.DurationVar(&s.cell, "cell", time.Second, "how long each cell runs")
-	flag.StringVar(&counts, "clients", "1,16,64,256", "client counts")
-	flag.IntVar(&s.users, "people", 20_000, "users in the directory")
-	flag.IntVar(&s.large, "large", defaultLargeUsers, "users of the large directory; 0 leaves it out")
-	flag.BoolVar(&s.million, "million", false, "measure memory and restart of a directory of a million people instead")
-	flag.BoolVar(&s.skipBaselines, "only-product", false, "leave the yardsticks out (for profiling; no floors are judged)")
-	flag.StringVar(&s.only, "only", "", "measure just the row of this name, or those whose names begin with this word")
+	flag.StringVar(&s.binary, "binary", "bin/domicile", "path to the domicile binary")
+	flag.StringVar(&s.beside, "beside", "", "path to the binary of another release to compare each row with; doubles the run time")
+	flag.IntVar(&s.rounds, "rounds", 5, "number of interleaved rounds with 64 clients and for the all-users group; other client counts run half as many")
+	flag.DurationVar(&s.cell, "cell", time.Second, "duration of each measurement")
+	flag.StringVar(&counts, "clients", "1,16,64,256", "comma-separated list of client counts")
+	flag.IntVar(&s.users, "people", 20_000, "number of users in the directory")
+	flag.IntVar(&s.large, "large", defaultLargeUsers, "number of users in the large directory; 0 skips those benchmarks")
+	flag.BoolVar(&s.million, "million", false, "instead, measure memory use and restart time with a million users")
+	flag.BoolVar(&s.skipBaselines, "only-product", false, "skip the baselines and the ratio goals (for profiling)")
+	flag.StringVar(&s.only, "only", "", "measure only the row with this name, or the rows whose names start with this word")
 	flag.BoolVar(&s.signIn, "signin", false, "measure sign-ins and deactivation instead")
 	flag.BoolVar(&s.feed, "feed", false, "measure the change feed and webhooks instead")
 	flag.Usage = usage
@@ -69,7 +69,7 @@ func dispatch() error {
 	for _, text := range strings.Split(counts, ",") {
 		n, err := strconv.Atoi(text)
 		if err != nil || n < 1 {
-			return fmt.Errorf("-clients %q: whole numbers from 1", counts)
+			return fmt.Errorf("-clients %q must be a list of positive integers", counts)
 		}
 		s.clients = append(s.clients, n)
 	}
@@ -77,10 +77,10 @@ func dispatch() error {
 		s.large = 1_000_000
 	}
 	if s.users < 1 || s.large != 0 && s.large < 1000 {
-		return errors.New("-people is at least 1, -large 0 or at least 1000")
+		return errors.New("-people must be at least 1, and -large must be 0 or at least 1000")
 	}
 	if !slices.ContainsFunc(rowNames(), s.isSelected) {
-		return fmt.Errorf("-only %q names no row; there are: %s", s.only, strings.Join(rowNames(), "; "))
+		return fmt.Errorf("-only %q does not match any row; the rows are: %s", s.only, strings.Join(rowNames(), "; "))
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
@@ -88,7 +88,7 @@ func dispatch() error {
 }
 
 func usage() {
-	fmt.Fprint(flag.CommandLine.Output(), `bench measures a region of three nodes beside gin, raft and etcd, and says what is wanted of each figure.
+	fmt.Fprint(flag.CommandLine.Output(), `bench measures a region of three nodes against gin, raft and etcd, and compares each result with its goal.
 
 To compare a release with this tree, build its commit, which RELEASES names:
 

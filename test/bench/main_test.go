@@ -17,11 +17,11 @@ func TestOnlyFlag_selectsRows(t *testing.T) {
 	os.Args = []string{"bench", "-only", "creat"}
 	err := dispatch()
 	if err == nil {
-		t.Fatal("a name that matches nothing is taken")
+		t.Fatal("a name that matches no row was accepted")
 	}
 	for _, name := range []string{`"creat"`, "idle; create; get by id", etcdPut} {
 		if !strings.Contains(err.Error(), name) {
-			t.Errorf("%q does not say %q", err, name)
+			t.Errorf("error %q does not contain %q", err, name)
 		}
 	}
 	for only, want := range map[string]int{"": len(rowNames()), "create": 1, "neighbour": len(neighborCases), idleRow: 1} {
@@ -53,7 +53,7 @@ func TestWorkloads_runWithMoreClientsThanUsers(t *testing.T) {
 		for _, work := range workloads {
 			for i, client := range work.start(p, 256) {
 				if err := client(); err != nil {
-					t.Fatalf("%s, client %d of 256 with %d people: %v", work.name, i, users, err)
+					t.Fatalf("%s, client %d of 256 with %d users: %v", work.name, i, users, err)
 				}
 			}
 		}

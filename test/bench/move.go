@@ -16,7 +16,7 @@ import (
 // writing.
 func measureMove(ctx context.Context, w io.Writer, p *product, dir string) error {
 	if p.AwaitReady(ctx) != nil || p.AwaitLevel(ctx, command.MaxLevel) != nil {
-		_, err := fmt.Fprintln(w, "move: not measured, because the region is not ready at the newest level")
+		_, err := fmt.Fprintln(w, "move: skipped because the region is not ready or has not reached the latest level")
 		return err
 	}
 	r, err := region.Start(ctx, region.Options{Binary: p.Binary, Dir: dir})
@@ -34,7 +34,7 @@ func measureMove(ctx context.Context, w io.Writer, p *product, dir string) error
 	if err := errors.Join(err, movedWait.err, destWait.err); err != nil {
 		return fmt.Errorf("%s: %w", largeMove, err)
 	}
-	_, err = fmt.Fprintf(w, "moved to another cluster in %.0f s: its writes waited %.1f s, those of others there %.1f s; %d MiB resident there\n",
+	_, err = fmt.Fprintf(w, "moved to another cluster in %.0f s: its writes waited %.1f s; at the destination, other requests waited %.1f s and a node has %d MiB resident\n",
 		time.Since(began).Seconds(), movedWait.worst.Seconds(), destWait.worst.Seconds(), residentBytes(r.Nodes[0].PID())>>20)
 	return err
 }

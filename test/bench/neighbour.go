@@ -44,7 +44,7 @@ func (p *product) createNeighbor(ctx context.Context) (quiet *product, err error
 		return nil, err
 	}
 	if quiet.users, err = quiet.populate(neighborUsers); err != nil {
-		return nil, fmt.Errorf("fill the neighbour: %w", err)
+		return nil, fmt.Errorf("populate the neighbor organization: %w", err)
 	}
 	return quiet, nil
 }

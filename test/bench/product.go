@@ -46,7 +46,7 @@ func startProduct(ctx context.Context, binary, dir string, users int) (*product,
 		return p, err
 	}
 	if p.users, err = p.populate(users); err != nil {
-		return p, fmt.Errorf("fill with %d users: %w", users, err)
+		return p, fmt.Errorf("create %d users: %w", users, err)
 	}
 	if p.smallGroupID, err = p.createGroup(p.host(0), "small", p.users[:min(len(p.users), 10)]); err != nil {
 		return p, err
@@ -110,7 +110,7 @@ func (p *product) populate(count int) ([]string, error) {
 					return
 				}
 				if now := int(created.Add(int64(len(part)))); now/progressInterval > (now-len(part))/progressInterval {
-					fmt.Fprintf(os.Stderr, "%d of %d people are there\n", now, count)
+					fmt.Fprintf(os.Stderr, "created %d of %d users\n", now, count)
 				}
 			}
 		})

@@ -74,7 +74,7 @@ func describeMachine(w io.Writer) {
 			}
 		}
 	}
-	fmt.Fprintf(w, "machine: %d × %s, %s; load generator, three nodes and yardsticks share it\n\n",
+	fmt.Fprintf(w, "machine: %d × %s, %s; shared by the load generator, three nodes and the baselines\n\n",
 		runtime.NumCPU(), model, runtime.Version())
 }
 
@@ -95,7 +95,7 @@ func smallRowNames() []string {
 }
 
 func report(w io.Writer, s settings, p *product) {
-	fmt.Fprintf(w, "\n%sRequests about %d users\n", p.label, len(p.users))
+	fmt.Fprintf(w, "\n%sRequests with %d users\n", p.label, len(p.users))
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprint(t, "operation\tclients\trequests/s\tp50 ms\tp99 ms\tCPU µs/op, all nodes\trounds\t\n")
 	var failures []string

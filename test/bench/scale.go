@@ -121,7 +121,7 @@ func measureRestarts(ctx context.Context, w io.Writer, all products, s settings)
 		if err != nil {
 			return err
 		}
-		fmt.Fprintf(w, "%sa killed node, alone on the machine: has its data again after %.2f s\n", p.label, alone.Seconds())
+		fmt.Fprintf(w, "%sone node killed and restarted alone: data loaded after %.2f s\n", p.label, alone.Seconds())
 		elapsed, err := timeRestart(ctx, p)
 		if err != nil {
 			return err
@@ -166,7 +166,7 @@ func measureMemory(ctx context.Context, w io.Writer, p *product, before []float6
 		resident = max(resident, residentBytes(node.PID()))
 	}
 	p.recordCost(largePrefix+largeMemory, heap)
-	_, err = fmt.Fprintf(w, "memory: %.0f B of live heap a user, wanted %s; %d MiB resident at most\n", heap, goal{max: 1300}.evaluate(heap), resident>>20)
+	_, err = fmt.Fprintf(w, "memory: %.0f B of live heap per user, wanted %s; at most %d MiB resident\n", heap, goal{max: 1300}.evaluate(heap), resident>>20)
 	return err
 }
 
@@ -207,7 +207,7 @@ func timeSingleStart(ctx context.Context, node *region.Node) (time.Duration, err
 			return time.Since(began), node.Kill()
 		}
 		if time.Since(began) > restartTimeout || ctx.Err() != nil {
-			return 0, fmt.Errorf("a node alone: %w", err)
+			return 0, fmt.Errorf("start a single node: %w", err)
 		}
 		_ = pause.For(ctx, pollInterval)
 	}
@@ -229,7 +229,7 @@ func timeRestart(ctx context.Context, p *product) (time.Duration, error) {
 		}
 		_ = pause.For(ctx, pollInterval)
 	}
-	return 0, fmt.Errorf("no write %s after the restart: %w", restartTimeout, lastErr)
+	return 0, fmt.Errorf("no write succeeded within %s of the restart: %w", restartTimeout, lastErr)
 }
 
 // heapSizes triggers a garbage collection on every node and returns each node's live heap size in bytes.
@@ -269,7 +269,7 @@ func scrapeMetric(ctx context.Context, r *region.Region, path, name string) ([]f
 		}
 	}
 	if name != "" && len(values) != len(r.Nodes) {
-		return nil, fmt.Errorf("%d of %d nodes told their %s", len(values), len(r.Nodes), name)
+		return nil, fmt.Errorf("only %d of %d nodes reported %s", len(values), len(r.Nodes), name)
 	}
 	return values, nil
 }

@@ -31,7 +31,7 @@ func (p *product) consoleCookie(ctx context.Context) (string, error) {
 	for _, cookie := range resp.Cookies() {
 		return cookie.Name + "=" + cookie.Value, nil
 	}
-	return "", fmt.Errorf("the link opened no console: status %d", resp.StatusCode)
+	return "", fmt.Errorf("the console link did not set a cookie: status %d", resp.StatusCode)
 }
 
 // consoleWorkload returns a workload whose clients repeatedly load a page of the organization's console.

@@ -169,7 +169,7 @@ func (b *signInBench) measureThroughput(ctx context.Context, clients int, period
 	slices.Sort(latencies)
 	n := len(latencies)
 	provider := time.Duration(b.idp.spent.Load() / int64(n))
-	fmt.Printf("sign-ins, %2d clients: %5.0f/s; our part p50 %.2f ms, p99 %.2f ms, of which the provider's token endpoint %.2f ms on average; CPU %d µs each, all nodes\n",
+	fmt.Printf("sign-ins, %2d clients: %5.0f/s; p50 %.2f ms, p99 %.2f ms, excluding the identity provider's token endpoint (%.2f ms on average); CPU %d µs each, all nodes\n",
 		clients, float64(n)/elapsed.Seconds(), ms(latencies[n/2]-provider), ms(latencies[n*99/100]-provider), ms(provider), cpu.Microseconds()/int64(n))
 	return nil
 }
@@ -205,7 +205,7 @@ func (b *signInBench) measureDeactivation(ctx context.Context) error {
 	}
 	slices.Sort(fromSent)
 	slices.Sort(fromResponse)
-	fmt.Printf("deactivation to refusal on all nodes, %d trials: from the request p50 %.2f ms, p99 %.2f ms, worst %.2f ms; from the answer p50 %.2f ms, p99 %.2f ms, worst %.2f ms\n",
+	fmt.Printf("deactivation until rejection on all nodes, %d trials: from the request p50 %.2f ms, p99 %.2f ms, worst %.2f ms; from the response p50 %.2f ms, p99 %.2f ms, worst %.2f ms\n",
 		deactivationTrials, ms(fromSent[deactivationTrials/2]), ms(fromSent[deactivationTrials*99/100]), ms(fromSent[deactivationTrials-1]),
 		ms(fromResponse[deactivationTrials/2]), ms(fromResponse[deactivationTrials*99/100]), ms(fromResponse[deactivationTrials-1]))
 	return nil

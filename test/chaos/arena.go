@@ -86,10 +86,10 @@ func (r *row) failures() []string {
 		all = append(all, r.err.Error())
 	}
 	if r.stats.violations > 0 {
-		all = append(all, fmt.Sprintf("%d broken promises", r.stats.violations))
+		all = append(all, fmt.Sprintf("%d violations", r.stats.violations))
 	}
 	if r.overallGap > r.limit {
-		all = append(all, fmt.Sprintf("a gap of %s, above the limit of %s", r.overallGap.Round(time.Millisecond), r.limit))
+		all = append(all, fmt.Sprintf("gap of %s exceeds the limit of %s", r.overallGap.Round(time.Millisecond), r.limit))
 	}
 	return all
 }
@@ -212,7 +212,7 @@ func (h *harness) auditOtherRegion(ctx context.Context) row {
 		r.gaps = []time.Duration{r.overallGap}
 	}
 	if r.stats.healthy503s > 0 {
-		r.err = fmt.Errorf("%d requests were refused", r.stats.healthy503s)
+		r.err = fmt.Errorf("%d requests failed with status 503", r.stats.healthy503s)
 	}
 	return r
 }

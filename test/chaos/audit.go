@@ -115,10 +115,10 @@ func (i *inventory) compare(org *orgModel) []string {
 		known[userName] = true
 		nameCount, externalIDCount := len(i.byName[userName]), len(i.byExternalID[externalID])
 		if nameCount > 1 || externalIDCount != nameCount {
-			addViolation("%s is there %d times by name and %d times by external id", userName, nameCount, externalIDCount)
+			addViolation("found %s %d times by name and %d times by external ID", userName, nameCount, externalIDCount)
 		}
 		if err := r.observe(r.floor(), matcher(nameCount)); err != nil {
-			addViolation("%s is there %d times: it %v", userName, nameCount, err)
+			addViolation("found %s %d times, which %v", userName, nameCount, err)
 		}
 	}
 	for _, c := range org.counters {
@@ -134,16 +134,16 @@ func (i *inventory) compare(org *orgModel) []string {
 	}
 	for _, m := range org.memberships {
 		if err := m.observe(m.floor(), m.matcher(i.members[m.member])); err != nil {
-			addViolation("membership %v of %s: it %v", i.members[m.member], m.member, err)
+			addViolation("membership is %v for %s, which %v", i.members[m.member], m.member, err)
 		}
 	}
 	for name := range i.byName {
 		if !known[name] {
-			addViolation("nobody created %s", name)
+			addViolation("found a user that nobody created: %s", name)
 		}
 	}
 	if i.listed != i.total {
-		addViolation("%d users were listed, totalResults is %d", i.listed, i.total)
+		addViolation("%d users were listed, but totalResults is %d", i.listed, i.total)
 	}
 	return violations
 }
@@ -187,7 +187,7 @@ func (tc *testCluster) compareDigests(ctx context.Context) error {
 			return fmt.Errorf("DIGESTS differ at the same seq: %v", digests)
 		}
 		if sleep(ctx, 50*time.Millisecond) != nil {
-			return fmt.Errorf("the nodes do not reach the same seq in %s: %v", digestTimeout, seqs)
+			return fmt.Errorf("the nodes did not reach the same seq within %s: %v", digestTimeout, seqs)
 		}
 	}
 }

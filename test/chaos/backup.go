@@ -25,7 +25,7 @@ func hangBackups(ctx context.Context, t *trial) error {
 	return t.withTinyBackupDisk(ctx, func() error { return syscall.Mkfifo(marker, 0o600) }, func() error {
 		pipe, err := os.OpenFile(marker, os.O_WRONLY|syscall.O_NONBLOCK, 0) // fails unless a reader is waiting
 		if err != nil {
-			return fmt.Errorf("no node hangs: %w", err)
+			return fmt.Errorf("no node is blocked on the pipe: %w", err)
 		}
 		return errors.Join(sleep(ctx, 3*time.Second), pipe.Close())
 	})
@@ -41,7 +41,7 @@ func fillBackups(ctx context.Context, t *trial) error {
 		log, err := os.ReadFile(leader.node.Log())
 		files, _ := filepath.Glob(filepath.Join(t.cluster.backupDir, "*.backup*"))
 		if err != nil || !strings.Contains(string(log), syscall.ENOSPC.Error()) || len(files) > 0 {
-			return errors.Join(fmt.Errorf("the leader does not say that the place is full, or leaves %q", files), err)
+			return errors.Join(fmt.Errorf("the leader did not log that the backup location is full, or it left files behind: %q", files), err)
 		}
 		return nil
 	})
@@ -92,7 +92,7 @@ func (t *trial) awaitBackup(ctx context.Context) error {
 	return retry(ctx, func(int) error {
 		files := t.cluster.backupFiles()
 		if len(files) == 0 {
-			return errors.New("the region makes no new backup")
+			return errors.New("the region did not create a new backup")
 		}
 		t.stopMeasuring()
 		return region.Run(ctx, t.cluster.region.Binary, "backup", "verify", files[0], "--keyring", t.cluster.region.PKI("keyring.json"))

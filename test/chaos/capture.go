@@ -110,11 +110,11 @@ func (c *capture) compare(ctx context.Context, r, foreign *region.Region) error 
 	}
 	for unreported := range before {
 		if slices.Contains(r.Hosts, unreported.from) {
-			err = errors.Join(err, fmt.Errorf("%s called %s, which is not in the report", unreported.from, unreported.to))
+			err = errors.Join(err, fmt.Errorf("%s connected to %s, which is not in the report", unreported.from, unreported.to))
 		}
 	}
 	if kinds["peer"]*kinds["dns"]*kinds["application"] == 0 {
-		err = errors.Join(err, fmt.Errorf("the report of %s has only %v", r.ID, kinds))
+		err = errors.Join(err, fmt.Errorf("the report for %s must list peer, DNS and application connections, but has only %v", r.ID, kinds))
 	}
 	return err
 }

@@ -51,7 +51,7 @@ func (f *signInFixture) checkAllClaims(ctx context.Context) error {
 				}
 			}
 			if err != nil {
-				return fmt.Errorf("%s about %s: %w", node.Name, u.email, err)
+				return fmt.Errorf("node %s, user %s: %w", node.Name, u.email, err)
 			}
 		}
 	}
@@ -69,7 +69,7 @@ func (f *signInFixture) checkClaims(ctx context.Context, node *region.Node, u *t
 		return err
 	}
 	if role, teams := header.Get("X-Auth-Organization-Role"), header.Get("X-Auth-Teams"); role != want.Role || teams != strings.Join(ids, ",") {
-		return fmt.Errorf("a proxy hears %q in %q, not %q in %q", role, teams, want.Role, strings.Join(ids, ","))
+		return fmt.Errorf("the proxy got role %q and teams %q, want %q and %q", role, teams, want.Role, strings.Join(ids, ","))
 	}
 	f.verified++
 	if f.application.ID == "" {
@@ -80,7 +80,7 @@ func (f *signInFixture) checkClaims(ctx context.Context, node *region.Node, u *t
 		return err
 	}
 	if !reflect.DeepEqual(got, want) {
-		return fmt.Errorf("an application hears %v, not %v", got, want)
+		return fmt.Errorf("the application got claims %v, want %v", got, want)
 	}
 	f.verified++
 	return nil
@@ -112,7 +112,7 @@ func (f *signInFixture) forwardAuth(ctx context.Context, node *region.Node, u *t
 	case resp.StatusCode == http.StatusNotFound:
 		return nil, false, nil
 	case resp.StatusCode != http.StatusOK:
-		return nil, false, fmt.Errorf("a proxy gets status %d", resp.StatusCode)
+		return nil, false, fmt.Errorf("the proxy got status %d", resp.StatusCode)
 	}
 	return resp.Header, true, nil
 }
@@ -129,14 +129,14 @@ func (f *signInFixture) idTokenClaims(ctx context.Context, node *region.Node, u 
 	}
 	redirectURL, err := url.Parse(resp.Header.Get("Location"))
 	if err != nil || redirectURL.Query().Get("code") == "" {
-		return claims{}, fmt.Errorf("the application gets no code: status %d to %s", resp.StatusCode, resp.Header.Get("Location"))
+		return claims{}, fmt.Errorf("the application received no authorization code: status %d, location %s", resp.StatusCode, resp.Header.Get("Location"))
 	}
 	status, body, err := browserRequest(ctx, oidctest.NewBrowser(nil), http.MethodPost, node.URL+"/oidc/token", "", url.Values{
 		"grant_type": {"authorization_code"}, "code": {redirectURL.Query().Get("code")}, "redirect_uri": {callbackURL},
 		"code_verifier": {"dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk"}, "client_id": {f.application.ID}, "client_secret": {f.application.Secret},
 	}.Encode())
 	if err != nil || status != http.StatusOK {
-		return claims{}, errors.Join(err, fmt.Errorf("the application gets no token: %d: %s", status, body))
+		return claims{}, errors.Join(err, fmt.Errorf("the application received no token: status %d: %s", status, body))
 	}
 	var tokens struct {
 		ID string `json:"id_token"`

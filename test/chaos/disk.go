@@ -67,7 +67,7 @@ func moveToMemory(dir string) error {
 		return err
 	}
 	if err := syscall.Mount("tmpfs", dir, "tmpfs", 0, fmt.Sprintf("size=%d,mode=700", size+diskHeadroom)); err != nil {
-		return fmt.Errorf("mount a small disk: %w", err)
+		return fmt.Errorf("mount tmpfs: %w", err)
 	}
 	if err := os.CopyFS(dir, os.DirFS(old)); err != nil {
 		return err
@@ -119,7 +119,7 @@ func failDisk(ctx context.Context, t *trial) error {
 		return err
 	}
 	if failed, ok := errors.AsType[*exec.ExitError](exit); !ok || failed.ExitCode() != cluster.ExitStalled {
-		return fmt.Errorf("%s, whose disk fails, ended with %v, not with status %d", leader.node.Name, exit, cluster.ExitStalled)
+		return fmt.Errorf("%s exited with %v after its disk failed, want exit status %d", leader.node.Name, exit, cluster.ExitStalled)
 	}
 	err = errors.Join(t.awaitNewLeader(ctx, leader), sleep(ctx, time.Second))
 	t.stopMeasuring()

@@ -267,14 +267,14 @@ func TestChecker_detectsViolations(t *testing.T) {
 			server := &buggyServer{bug: bug, members: map[string]bool{}}
 			found := runChecker(t, server)
 			if broken := bug != "none"; (found.violations > 0) != broken {
-				t.Fatalf("the checker found %d faults: %q (%d of them made)", found.violations, found.examples, server.triggered)
+				t.Fatalf("the checker found %d violations: %q (the bug was triggered %d times)", found.violations, found.examples, server.triggered)
 			}
 			reported := slices.ContainsFunc(found.examples, func(text string) bool { return strings.Contains(text, want) })
 			if bug != "none" && !reported {
-				t.Errorf("no example says %q: %q", want, found.examples)
+				t.Errorf("no violation contains %q: %q", want, found.examples)
 			}
 			if len(found.acks) == 0 || found.reads == 0 {
-				t.Errorf("%d writes and %d reads; the test tests nothing", len(found.acks), found.reads)
+				t.Errorf("got %d writes and %d reads, want at least one of each", len(found.acks), found.reads)
 			}
 		})
 	}

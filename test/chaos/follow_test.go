@@ -32,24 +32,24 @@ func TestMirror_detectsViolations(t *testing.T) {
 		snapshot facts       // snapshot at position 6.0.0
 		want     string      // substring of the violation; empty if none is expected
 	}{
-		"nothing":              {events: []api.Event{ada, second}, unsaved: []api.Event{ada}, snapshot: facts{"user ada": updatedFact}},
-		"one is left out":      {events: []api.Event{ada, userEvent("7.0.0", "updated", "ada", "2")}, want: "cannot follow"},
-		"the first is missing": {events: []api.Event{second}, want: "cannot follow"},
-		"twice":                {events: []api.Event{ada, ada}, want: "ORDER"},
-		"twice, with two ids":  {events: []api.Event{ada, userEvent("6.0.0", "created", "ada", "0")}, want: "cannot follow"},
-		"out of order":         {events: []api.Event{ada, userEvent("4.0.0", "created", "alan", "0")}, want: "ORDER"},
-		"next leads back":      {events: []api.Event{ada, second}, next: "5.0.0", want: "ORDER"},
-		"another after a crash": {
+		"valid":                      {events: []api.Event{ada, second}, unsaved: []api.Event{ada}, snapshot: facts{"user ada": updatedFact}},
+		"skipped event":              {events: []api.Event{ada, userEvent("7.0.0", "updated", "ada", "2")}, want: "cannot follow"},
+		"the first is missing":       {events: []api.Event{second}, want: "cannot follow"},
+		"duplicate":                  {events: []api.Event{ada, ada}, want: "ORDER"},
+		"duplicate with another ID":  {events: []api.Event{ada, userEvent("6.0.0", "created", "ada", "0")}, want: "cannot follow"},
+		"out of order":               {events: []api.Event{ada, userEvent("4.0.0", "created", "alan", "0")}, want: "ORDER"},
+		"next cursor moves backward": {events: []api.Event{ada, second}, next: "5.0.0", want: "ORDER"},
+		"different events after a crash": {
 			events: []api.Event{ada}, unsaved: []api.Event{userEvent("4.0.0", "created", "alan", "0")}, want: "when it was asked again",
 		},
 		"an organization is deleted before its events are read": {events: []api.Event{deleted("o", 0)}},
 		"it is deleted before its events are read again":        {events: []api.Event{deleted("o", 0)}, unsaved: []api.Event{ada}},
 		"it is deleted after a snapshot":                        {events: []api.Event{deleted("o", 0)}, snapshot: facts{"user ada": updatedFact}},
-		"another is deleted":                                    {events: []api.Event{deleted("p", 0)}, unsaved: []api.Event{ada}, want: "when it was asked again"},
+		"another organization is deleted":                       {events: []api.Event{deleted("p", 0)}, unsaved: []api.Event{ada}, want: "when it was asked again"},
 		"it is deleted only later":                              {events: []api.Event{deleted("o", time.Hour)}, unsaved: []api.Event{ada}, want: "when it was asked again"},
 		"the snapshot has another name":                         {events: []api.Event{ada, second}, snapshot: facts{"user ada": userFact("0", "", "")}, want: "the snapshot of 6.0.0 has"},
-		"the snapshot has more":                                 {events: []api.Event{ada, second}, snapshot: facts{"user ada": updatedFact, "user alan": ""}, want: `has "user alan"`},
-		"the snapshot has less":                                 {events: []api.Event{ada, second}, snapshot: facts{}, want: `has no "user ada"`},
+		"the snapshot has an extra user":                        {events: []api.Event{ada, second}, snapshot: facts{"user ada": updatedFact, "user alan": ""}, want: `has "user alan"`},
+		"the snapshot lacks a user":                             {events: []api.Event{ada, second}, snapshot: facts{}, want: `has no "user ada"`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			rec, err := newRecorder(filepath.Join(t.TempDir(), "history"))
@@ -67,7 +67,7 @@ func TestMirror_detectsViolations(t *testing.T) {
 			m.reportDiscrepancies()
 			found := rec.takeStats()
 			if (found.violations > 0) != (tc.want != "") || !strings.Contains(strings.Join(found.examples, "\n"), tc.want) {
-				t.Errorf("faults: %q, want %q", found.examples, tc.want)
+				t.Errorf("violations: %q, want %q", found.examples, tc.want)
 			}
 		})
 	}
@@ -80,18 +80,18 @@ func TestDeliveryChecker_detectsViolations(t *testing.T) {
 		pending   int    // number of events that remain undelivered
 		want      string // substring of the error; empty if none is expected
 	}{
-		"in order":                     {delivered: "5.0.0 6.0.0 7.0.0"},
-		"repeats":                      {delivered: "5.0.0 6.0.0 5.0.0 6.0.0 7.0.0 7.0.0"},
-		"a deletion passes":            {delivered: "4.0.0~7.0.0 5.0.0 6.0.0 7.0.0"},
-		"a deletion passes only":       {delivered: "4.0.0~7.0.0 5.0.0 6.0.0", pending: 1},
-		"a deletion passes as itself":  {delivered: "7.0.0", want: "7.0.0 passed 2 others"},
-		"a creation passes by its id":  {delivered: "4.0.0~6.0.0", pending: 3, want: "4.0.0~6.0.0 passed others"},
-		"one does not come":            {delivered: "5.0.0", pending: 2},
-		"a creation passes":            {delivered: "6.0.0 7.0.0", want: "6.0.0 passed 1 others, the first is 5.0.0"},
-		"one that is not in the feed":  {delivered: "5.0.0 5.1.0", pending: 2, want: "the feed has no event 5.1.0"},
-		"one from before":              {delivered: "1.0.0", pending: 3, want: "the feed has no event 1.0.0"},
-		"a snapshot for nothing":       {delivered: "5.0.0?", pending: 2, want: "a snapshot is needed already"},
-		"a repeat that says otherwise": {delivered: "5.0.0 5.0.0!", pending: 2, want: "the feed has another event 5.0.0"},
+		"in order":                             {delivered: "5.0.0 6.0.0 7.0.0"},
+		"repeats":                              {delivered: "5.0.0 6.0.0 5.0.0 6.0.0 7.0.0 7.0.0"},
+		"early deletion":                       {delivered: "4.0.0~7.0.0 5.0.0 6.0.0 7.0.0"},
+		"early deletion is not repeated":       {delivered: "4.0.0~7.0.0 5.0.0 6.0.0", pending: 1},
+		"early deletion without a separate ID": {delivered: "7.0.0", want: "7.0.0 passed 2 others"},
+		"early creation with a separate ID":    {delivered: "4.0.0~6.0.0", pending: 3, want: "4.0.0~6.0.0 passed others"},
+		"missing events":                       {delivered: "5.0.0", pending: 2},
+		"creation out of order":                {delivered: "6.0.0 7.0.0", want: "6.0.0 passed 1 others, the first is 5.0.0"},
+		"event that is not in the feed":        {delivered: "5.0.0 5.1.0", pending: 2, want: "the feed has no event 5.1.0"},
+		"event that predates the webhook":      {delivered: "1.0.0", pending: 3, want: "the feed has no event 1.0.0"},
+		"unnecessary snapshot":                 {delivered: "5.0.0?", pending: 2, want: "a snapshot is needed already"},
+		"repeat with a different body":         {delivered: "5.0.0 5.0.0!", pending: 2, want: "the feed has another event 5.0.0"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			checker := deliveryChecker{organization: "o", feed: make(map[string]expectedEvent)}
@@ -120,7 +120,7 @@ func TestDeliveryChecker_detectsViolations(t *testing.T) {
 				}
 			}
 			if len(checker.pending) != tc.pending || (len(errs) > 0) != (tc.want != "") || !strings.Contains(fmt.Sprint(errs), tc.want) {
-				t.Errorf("%d are due, faults %q; want %d and %q", len(checker.pending), errs, tc.pending, tc.want)
+				t.Errorf("%d events pending, errors %q; want %d and %q", len(checker.pending), errs, tc.pending, tc.want)
 			}
 		})
 	}
@@ -144,7 +144,7 @@ func TestDeliveryChecker_allowsSnapshotOnlyIfFeedIsFull(t *testing.T) {
 			}
 			err := checker.check(delivery{"1.0.0", `{"type":"snapshot.needed"}`, now})
 			if (err != nil) != tc.wantErr || len(checker.pending) != minRetainedEvents {
-				t.Errorf("error %v, %d events are due", err, len(checker.pending))
+				t.Errorf("error %v, %d events pending", err, len(checker.pending))
 			}
 		})
 	}

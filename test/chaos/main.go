@@ -50,24 +50,24 @@ func main() {
 func parseFlags() (settings, error) {
 	var s settings
 	var only string
-	flag.StringVar(&s.binary, "binary", "bin/domicile", "the domicile binary")
-	flag.Uint64Var(&s.seed, "seed", 0, "seed of everything random; 0 takes a new one, which is printed")
-	flag.IntVar(&s.kills, "kills", 30, "how often the leader is killed")
-	flag.BoolVar(&s.short, "short", false, "few trials: about 3 minutes")
-	flag.StringVar(&only, "run", "", "run only the strikes whose names match this regular expression")
-	flag.IntVar(&s.writers, "writers", 16, "writers in the region that is struck")
-	flag.IntVar(&s.readers, "readers", 12, "readers in the region that is struck")
-	flag.DurationVar(&s.think, "think", 2*time.Millisecond, "how long a writer rests after each write; readers rest five times as long")
-	flag.StringVar(&s.dir, "dir", "", "where the nodes' files go, kept afterwards; empty: a temporary directory, kept after a failure")
-	flag.BoolVar(&s.upgrade, "upgrade", false, "take a region from every released commit to the binary, in place of the strikes")
-	flag.StringVar(&s.from, "from", "", "with -upgrade: from this release alone")
+	flag.StringVar(&s.binary, "binary", "bin/domicile", "path to the domicile binary")
+	flag.Uint64Var(&s.seed, "seed", 0, "random seed; 0 chooses a new seed and prints it")
+	flag.IntVar(&s.kills, "kills", 30, "number of times to kill the leader")
+	flag.BoolVar(&s.short, "short", false, "run fewer trials (about 3 minutes)")
+	flag.StringVar(&only, "run", "", "inject only the faults whose names match this regular expression")
+	flag.IntVar(&s.writers, "writers", 16, "number of writers in the target region")
+	flag.IntVar(&s.readers, "readers", 12, "number of readers in the target region")
+	flag.DurationVar(&s.think, "think", 2*time.Millisecond, "how long a writer pauses after each write; readers pause five times as long")
+	flag.StringVar(&s.dir, "dir", "", "directory for the nodes' files, which is not deleted; defaults to a temporary directory that is deleted unless the run fails")
+	flag.BoolVar(&s.upgrade, "upgrade", false, "instead of injecting faults, upgrade a region from every release to the binary")
+	flag.StringVar(&s.from, "from", "", "with -upgrade, upgrade only from this release")
 	flag.Parse()
 	var err error
 	if s.only, err = regexp.Compile(only); err != nil {
 		return s, fmt.Errorf("-run: %w", err)
 	}
 	if s.writers < 1 || s.readers < 2 || s.kills < 1 {
-		return s, errors.New("-writers and -kills are at least 1, -readers at least 2")
+		return s, errors.New("-writers and -kills must be at least 1, and -readers must be at least 2")
 	}
 	if s.binary, err = filepath.Abs(s.binary); err != nil {
 		return s, err
@@ -113,7 +113,7 @@ func runChaos(ctx context.Context, s settings) error {
 		return err
 	}
 	failed := printReport(os.Stdout, rows, time.Since(began))
-	fmt.Printf("load %s at the end; judge times beside the calm row\n", loadAverage())
+	fmt.Printf("load %s at the end; compare the times with those in the calm row\n", loadAverage())
 	if ctx.Err() != nil {
 		return errors.New("interrupted")
 	}

@@ -104,7 +104,7 @@ func (m *mirror) readPage(wait int) (page api.Events, ok bool) {
 		return page, false
 	}
 	if err := json.Unmarshal(resp.body, &page); err != nil {
-		m.violationf("unreadable events: %v", err)
+		m.violationf("cannot decode events: %v", err)
 		return page, false
 	}
 	return page, true
@@ -131,7 +131,7 @@ func (m *mirror) readSnapshot() {
 		}
 		switch {
 		case err != nil:
-			m.violationf("a snapshot: %v", err)
+			m.violationf("read snapshot: %v", err)
 			return
 		case m.pending != nil:
 			return
@@ -161,7 +161,7 @@ func (m *mirror) applyPage(page *api.Events) {
 		}
 	}
 	if page.Next != m.cursor {
-		m.violationf("ORDER: after %s the feed goes on at %s", m.cursor, page.Next)
+		m.violationf("ORDER: the page ends at %s, but its next cursor is %s", m.cursor, page.Next)
 	}
 }
 
@@ -171,7 +171,7 @@ func (m *mirror) checkUnsaved(reread []api.Event) {
 		if len(reread) > 0 && reread[0].ID == event.ID {
 			reread = reread[1:]
 		} else {
-			m.addDiscrepancy(event.Organization, "after %s came %s, but not when it was asked again", m.cursor, event.ID)
+			m.addDiscrepancy(event.Organization, "after %s the feed returned %s, but not when it was asked again", m.cursor, event.ID)
 		}
 	}
 	m.unsaved = nil
@@ -185,10 +185,10 @@ func (m *mirror) advance(next string) {
 		m.violationf("%v", err)
 	}
 	if !from.Before(to) {
-		m.violationf("ORDER: after %s came %s", m.cursor, next)
+		m.violationf("ORDER: %s was followed by %s", m.cursor, next)
 	}
 	if m.pending != nil && m.pending.position.Before(to) {
-		m.addDiscrepancy("", "a snapshot leads to %s, where no event is", events.Cursor(m.pending.position))
+		m.addDiscrepancy("", "a snapshot ends at %s, but the feed has no event at that position", events.Cursor(m.pending.position))
 		m.pending = nil
 	}
 	m.cursor = next
@@ -338,12 +338,12 @@ func userFact(displayName, userName, externalID string) string {
 func (f facts) differences(want facts) (all []string) {
 	for key := range want {
 		if got, ok := f[key]; !ok || got != want[key] {
-			all = append(all, fmt.Sprintf("has %q as %q, the mirror %q (%t)", key, want[key], got, ok))
+			all = append(all, fmt.Sprintf("has %q with value %q, but the mirror has %q (exists: %t)", key, want[key], got, ok))
 		}
 	}
 	for key := range f {
 		if _, ok := want[key]; !ok {
-			all = append(all, fmt.Sprintf("has no %q, the mirror has", key))
+			all = append(all, fmt.Sprintf("has no %q, but the mirror does", key))
 		}
 	}
 	return slices.Sorted(slices.Values(all))

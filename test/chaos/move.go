@@ -54,7 +54,7 @@ func moveOrganization(ctx context.Context, t *trial) (err error) {
 		}
 		var all api.Organizations
 		if err = errors.Join(err, checkUserCount(ctx, o, node, testOrgSize+created), to.Admin(ctx, node, http.MethodGet, "/organizations", nil, &all)); len(all.Organizations) != 1 {
-			err = errors.Join(err, fmt.Errorf("%d organizations arrived", len(all.Organizations)))
+			err = errors.Join(err, fmt.Errorf("the destination has %d organizations, want 1", len(all.Organizations)))
 		}
 	}
 	return err

@@ -28,7 +28,7 @@ func startDNS(dir string) (*dnstest.Server, error) {
 		return nil, err
 	}
 	if err := syscall.Mount(resolver, "/etc/resolv.conf", "", syscall.MS_BIND, ""); err != nil {
-		return nil, fmt.Errorf("put the name server into /etc/resolv.conf: %w", err)
+		return nil, fmt.Errorf("replace /etc/resolv.conf: %w", err)
 	}
 	return server, nil
 }

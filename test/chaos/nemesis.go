@@ -111,7 +111,7 @@ func (t *trial) awaitNewLeader(ctx context.Context, old *testNode, frozen ...*te
 			return nil
 		}
 		if sleep(ctx, 20*time.Millisecond) != nil {
-			return fmt.Errorf("the others still follow %s after 5 s", old.node.Name)
+			return fmt.Errorf("no new leader replaced %s within 5 s", old.node.Name)
 		}
 	}
 }
@@ -156,7 +156,7 @@ func freezeSuccessor(ctx context.Context, t *trial) error {
 	}
 	const transfer = "/leader/transfer"
 	if t.cluster.region.Admin(ctx, leader.node, http.MethodPost, transfer+"?to="+frozen.node.Name, nil, nil) == nil {
-		err = fmt.Errorf("%s took over while it was frozen", frozen.node.Name)
+		err = fmt.Errorf("%s became the leader while it was frozen", frozen.node.Name)
 	}
 	err = errors.Join(err, t.cluster.region.Admin(ctx, leader.node, http.MethodPost, transfer, nil, nil), t.awaitNewLeader(ctx, leader, frozen))
 	t.stopMeasuring()
@@ -215,7 +215,7 @@ func (t *trial) stop(tn *testNode) error {
 	t.beginFault(tn, faultShutdown)
 	defer t.stopMeasuring()
 	if err := tn.node.Stop(); err != nil {
-		return fmt.Errorf("%s did not stop in order: %w", tn.node.Name, err)
+		return fmt.Errorf("%s did not shut down cleanly: %w", tn.node.Name, err)
 	}
 	return nil
 }

@@ -46,7 +46,7 @@ func runInNamespaces() int {
 		return max(1, exit.ExitCode())
 	}
 	if err != nil {
-		fmt.Fprintln(os.Stderr, "chaos: no namespaces for partitions here (they need root, or user namespaces):", err)
+		fmt.Fprintln(os.Stderr, "chaos: cannot create namespaces for partitions; run as root or enable user namespaces:", err)
 		return 1
 	}
 	return 0
@@ -65,7 +65,7 @@ type network struct {
 func setUpNetwork(dir string) (*network, error) {
 	for _, tool := range []string{"ip", "nsenter"} {
 		if _, err := exec.LookPath(tool); err != nil {
-			return nil, fmt.Errorf("partitions need %s (iproute2, util-linux): %w", tool, err)
+			return nil, fmt.Errorf("partitions require %s; install iproute2 and util-linux: %w", tool, err)
 		}
 	}
 	if err := syscall.Mount("proc", "/proc", "proc", 0, ""); err != nil {
@@ -75,7 +75,7 @@ func setUpNetwork(dir string) (*network, error) {
 		return nil, fmt.Errorf("mount /run in the namespace: %w", err)
 	}
 	if err := os.WriteFile("/proc/sys/net/ipv4/ip_forward", []byte("1"), 0o644); err != nil {
-		return nil, fmt.Errorf("route in the namespace: %w", err)
+		return nil, fmt.Errorf("enable IP forwarding in the namespace: %w", err)
 	}
 	if err := runIP("link set lo up"); err != nil {
 		return nil, err

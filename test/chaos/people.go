@@ -229,7 +229,7 @@ func (f *signInFixture) awaitEnrollmentLink(ctx context.Context, to string) (str
 			}
 		}
 	}
-	return "", errors.New("no letter came")
+	return "", errors.New("no email with an enrollment link arrived")
 }
 
 // submitPasskey loads a page, passes its WebAuthn options to the authenticator, and submits the authenticator's
@@ -241,7 +241,7 @@ func submitPasskey(ctx context.Context, browser *oidctest.Browser, origin, page 
 	}
 	match := passkeyOptionsPattern.FindStringSubmatch(body)
 	if match == nil {
-		return fmt.Errorf("%s asks for no passkey: %d\n%s", page, status, body)
+		return fmt.Errorf("%s has no passkey options: status %d\n%s", page, status, body)
 	}
 	response, err := authenticator([]byte(html.UnescapeString(match[1])))
 	if err != nil {
@@ -249,7 +249,7 @@ func submitPasskey(ctx context.Context, browser *oidctest.Browser, origin, page 
 	}
 	status, body, err = browserRequest(ctx, browser, http.MethodPost, page+"/passkey", origin, url.Values{"response": {string(response)}, "name": {"Key"}}.Encode())
 	if err == nil && status >= http.StatusBadRequest {
-		err = fmt.Errorf("%s refuses the passkey: %d\n%s", page, status, body)
+		err = fmt.Errorf("%s rejected the passkey: status %d\n%s", page, status, body)
 	}
 	return err
 }

@@ -67,7 +67,7 @@ func (r *reader) readCounter(ctx context.Context, c *counter) {
 	}
 	var u user
 	if resp.status == http.StatusOK && json.Unmarshal(resp.body, &u) != nil {
-		r.cluster.recorder.violationf("%s read %s: unreadable: %.300s", r.name, c.userName, resp.body)
+		r.cluster.recorder.violationf("%s read %s: cannot decode the response: %.300s", r.name, c.userName, resp.body)
 		return
 	}
 	r.reportIfStale("displayName of "+c.userName, u.DisplayName, c.observe(floor, c.matcher(u.DisplayName)))
@@ -125,7 +125,7 @@ func (r *reader) readUserByID(ctx context.Context, l *lifecycle) {
 
 func (r *reader) reportIfStale(subject string, seen any, err error) {
 	if err != nil {
-		r.cluster.recorder.violationf("STALE: %s saw %v as %s: it %v", r.name, seen, subject, err)
+		r.cluster.recorder.violationf("STALE: %s saw %v as the %s, which %v", r.name, seen, subject, err)
 	}
 }
 
@@ -181,7 +181,7 @@ func decodeMembers(body []byte) (map[string]bool, error) {
 	members := map[string]bool{}
 	for _, m := range group.Members {
 		if members[m.Value] {
-			return nil, fmt.Errorf("%s is a member twice", m.Value)
+			return nil, fmt.Errorf("member %s is listed twice", m.Value)
 		}
 		members[m.Value] = true
 	}

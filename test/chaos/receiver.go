@@ -152,7 +152,7 @@ func (r *receiver) finish(ctx context.Context, m *mirror) error {
 			return nil
 		}
 		if sleep(ctx, 100*time.Millisecond) != nil {
-			return fmt.Errorf("%d events did not come in %s, the first is %s", len(r.checker.pending), finishTimeout, r.checker.pending[0])
+			return fmt.Errorf("%d events were not delivered within %s; the first is %s", len(r.checker.pending), finishTimeout, r.checker.pending[0])
 		}
 	}
 }

@@ -101,7 +101,7 @@ func restoreOrg(ctx context.Context, r *region.Region, node *region.Node, slug, 
 			return nil
 		}
 		if sleep(ctx, 100*time.Millisecond) != nil {
-			return fmt.Errorf("bring an organization back: %w", errors.Join(err, ctx.Err()))
+			return fmt.Errorf("restore the organization: %w", errors.Join(err, ctx.Err()))
 		}
 	}
 }
@@ -116,7 +116,7 @@ func checkUserCount(ctx context.Context, o region.Organization, node *region.Nod
 		return err
 	}
 	if list.Total != want {
-		return fmt.Errorf("the organization has %d of %d people", list.Total, want)
+		return fmt.Errorf("the organization has %d users, want %d", list.Total, want)
 	}
 	return nil
 }

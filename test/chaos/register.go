@@ -48,5 +48,5 @@ func (r *register) observe(floor int64, matches func(version int64) bool) error 
 			return nil
 		}
 	}
-	return fmt.Errorf("is not what any version from %d (acknowledged or seen before the read) to %d (newest attempted) looks like", floor, r.attempted)
+	return fmt.Errorf("matches no version from %d (acknowledged or seen before the read) to %d (newest attempted)", floor, r.attempted)
 }

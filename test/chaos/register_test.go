@@ -9,17 +9,17 @@ func TestRegister_validatesReads(t *testing.T) {
 		wantErr bool
 	}
 	for name, steps := range map[string][]step{
-		"nothing yet":                      {{do: "begin"}, {do: "see", value: 0}},
-		"acknowledged before the read":     {{do: "attempt"}, {do: "ack", value: 1}, {do: "begin"}, {do: "see", value: 1}},
-		"stale":                            {{do: "attempt"}, {do: "ack", value: 1}, {do: "begin"}, {do: "see", value: 0, wantErr: true}},
-		"acknowledged during the read":     {{do: "begin"}, {do: "attempt"}, {do: "ack", value: 1}, {do: "see", value: 0}},
-		"in doubt, applied":                {{do: "attempt"}, {do: "begin"}, {do: "see", value: 1}},
-		"in doubt, not applied":            {{do: "attempt"}, {do: "begin"}, {do: "see", value: 0}},
-		"in doubt, seen, then unseen":      {{do: "attempt"}, {do: "begin"}, {do: "see", value: 1}, {do: "begin"}, {do: "see", value: 0, wantErr: true}},
-		"seen by a read that ended later":  {{do: "attempt"}, {do: "begin"}, {do: "see", value: 1}, {do: "see", value: 0}},
-		"from the future":                  {{do: "attempt"}, {do: "ack", value: 1}, {do: "begin"}, {do: "see", value: 2, wantErr: true}},
-		"an old write applied once more":   {{do: "attempt"}, {do: "ack", value: 1}, {do: "attempt"}, {do: "ack", value: 2}, {do: "begin"}, {do: "see", value: 1, wantErr: true}},
-		"acknowledged late and out of use": {{do: "attempt"}, {do: "attempt"}, {do: "ack", value: 2}, {do: "ack", value: 1}, {do: "begin"}, {do: "see", value: 1, wantErr: true}},
+		"nothing yet":                         {{do: "begin"}, {do: "see", value: 0}},
+		"acknowledged before the read":        {{do: "attempt"}, {do: "ack", value: 1}, {do: "begin"}, {do: "see", value: 1}},
+		"stale":                               {{do: "attempt"}, {do: "ack", value: 1}, {do: "begin"}, {do: "see", value: 0, wantErr: true}},
+		"acknowledged during the read":        {{do: "begin"}, {do: "attempt"}, {do: "ack", value: 1}, {do: "see", value: 0}},
+		"in doubt, applied":                   {{do: "attempt"}, {do: "begin"}, {do: "see", value: 1}},
+		"in doubt, not applied":               {{do: "attempt"}, {do: "begin"}, {do: "see", value: 0}},
+		"in doubt, seen, then unseen":         {{do: "attempt"}, {do: "begin"}, {do: "see", value: 1}, {do: "begin"}, {do: "see", value: 0, wantErr: true}},
+		"seen by a read that ended later":     {{do: "attempt"}, {do: "begin"}, {do: "see", value: 1}, {do: "see", value: 0}},
+		"from the future":                     {{do: "attempt"}, {do: "ack", value: 1}, {do: "begin"}, {do: "see", value: 2, wantErr: true}},
+		"an old write applied once more":      {{do: "attempt"}, {do: "ack", value: 1}, {do: "attempt"}, {do: "ack", value: 2}, {do: "begin"}, {do: "see", value: 1, wantErr: true}},
+		"late acknowledgment of an old write": {{do: "attempt"}, {do: "attempt"}, {do: "ack", value: 2}, {do: "ack", value: 1}, {do: "begin"}, {do: "see", value: 1, wantErr: true}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var r register
@@ -35,7 +35,7 @@ func TestRegister_validatesReads(t *testing.T) {
 				case "see":
 					err := r.observe(floor, func(version int64) bool { return version == s.value })
 					if (err != nil) != s.wantErr {
-						t.Errorf("step %d: error %v, want one: %v", i, err, s.wantErr)
+						t.Errorf("step %d: got error %v, want error: %v", i, err, s.wantErr)
 					}
 				}
 			}
@@ -49,10 +49,10 @@ func TestRegister_handlesVersionsWithEqualValues(t *testing.T) {
 		m.ack(m.attempt())
 	}
 	if err := m.observe(m.floor(), m.matcher(true)); err != nil {
-		t.Errorf("a member after three toggles: %v", err)
+		t.Errorf("reading a member after three toggles failed: %v", err)
 	}
 	if m.observe(m.floor(), m.matcher(false)) == nil {
-		t.Error("no member after three toggles was not noticed")
+		t.Error("a missing member after three toggles was not detected")
 	}
 	m.attempt() // not acknowledged, so both values are valid until a read returns the newer one
 	floor := m.floor()
@@ -63,6 +63,6 @@ func TestRegister_handlesVersionsWithEqualValues(t *testing.T) {
 		t.Error(err)
 	}
 	if m.observe(m.floor(), m.matcher(true)) == nil {
-		t.Error("a toggle that was seen and then unseen was not noticed")
+		t.Error("a read that reverted to the older value was not detected")
 	}
 }

@@ -34,13 +34,13 @@ func rejoinRevokedNode(ctx context.Context, t *trial) error {
 	before, _ := node.Status(ctx)
 	_ = sleep(ctx, time.Second)
 	if now, err := node.Status(ctx); err != nil || now.Seq != before.Seq {
-		return errors.Join(fmt.Errorf("a revoked node went on from seq %d to %d", before.Seq, now.Seq), err)
+		return errors.Join(fmt.Errorf("a revoked node advanced from seq %d to %d", before.Seq, now.Seq), err)
 	}
 	if err := errors.Join(node.Kill(), os.RemoveAll(node.Data()), tn.start(), sleep(ctx, 5*time.Second)); err != nil {
 		return err
 	}
 	if now, err := node.Status(ctx); err != nil || now.Seq != 0 || now.Leader != "" {
-		return errors.Join(fmt.Errorf("a revoked node came back: %+v", now), err)
+		return errors.Join(fmt.Errorf("a revoked node rejoined the cluster: %+v", now), err)
 	}
 	t.stopMeasuring()
 	return errors.Join(node.Kill(), os.WriteFile(file, original, 0o600),

@@ -146,7 +146,7 @@ func checkOutcome(o *op, fault faultKind, lastAck time.Time) string {
 			return fmt.Sprintf("503 without Retry-After: %.300s", o.response.body)
 		}
 		if (fault == faultNone || fault == faultShutdown && !o.sticky) && waited < minLeaderWait {
-			return fmt.Sprintf("503 after %s, long before the bounded wait is over: %.300s", o.ended.Sub(o.began).Round(time.Millisecond), o.response.body)
+			return fmt.Sprintf("503 after %s, long before the timeout: %.300s", o.ended.Sub(o.began).Round(time.Millisecond), o.response.body)
 		}
 	case outcomeLost:
 		if fault == faultCrash || fault == faultShutdown && o.sticky {

@@ -26,18 +26,18 @@ func TestCheckOutcome_dependsOnFault(t *testing.T) {
 	}{
 		"good":                                       {response: ok, took: quick},
 		"unexpected status":                          {response: ok, unexpected: true, took: quick, want: "unexpected status"},
-		"unexpected status of a struck node":         {response: ok, unexpected: true, fault: faultCrash, took: quick, want: "unexpected status"},
+		"unexpected status from a faulted node":      {response: ok, unexpected: true, fault: faultCrash, took: quick, want: "unexpected status"},
 		"refused at once":                            {response: unavailable, took: quick, want: "long before"},
-		"refused after the bounded wait":             {response: unavailable, took: long},
-		"refused at once, the region down for long":  {response: unavailable, took: quick, quiet: long},
+		"refused after the timeout":                  {response: unavailable, took: long},
+		"refused at once during a long outage":       {response: unavailable, took: quick, quiet: long},
 		"refused without Retry-After":                {response: noRetryAfter, took: long, want: "without Retry-After"},
-		"struck, refused":                            {response: unavailable, fault: faultPartition, took: quick},
-		"struck, refused without Retry-After":        {response: noRetryAfter, fault: faultPartition, took: quick, want: "without Retry-After"},
+		"faulted, refused":                           {response: unavailable, fault: faultPartition, took: quick},
+		"faulted, refused without Retry-After":       {response: noRetryAfter, fault: faultPartition, took: quick, want: "without Retry-After"},
 		"lost":                                       {response: lost, took: quick, want: "no answer"},
 		"cut off from its peers, lost":               {response: lost, fault: faultPartition, took: quick, want: "no answer"},
 		"cut off from its peers, not reached":        {response: closed, fault: faultPartition, took: quick, want: "not reached"},
-		"gone, lost":                                 {response: lost, fault: faultCrash, took: quick},
-		"gone, not reached":                          {response: closed, fault: faultCrash, took: quick},
+		"crashed, lost":                              {response: lost, fault: faultCrash, took: quick},
+		"crashed, not reached":                       {response: closed, fault: faultCrash, took: quick},
 		"not reached":                                {response: closed, took: quick, want: "not reached"},
 		"planned, balanced client loses a request":   {response: lost, fault: faultShutdown, took: quick, want: "no answer"},
 		"planned, sticky client loses a request":     {response: lost, fault: faultShutdown, sticky: true, took: quick},
@@ -50,7 +50,7 @@ func TestCheckOutcome_dependsOnFault(t *testing.T) {
 			o := &op{response: tc.response, expected: !tc.unexpected, sticky: tc.sticky, began: ended.Add(-tc.took), ended: ended}
 			got := checkOutcome(o, tc.fault, ended.Add(-tc.quiet))
 			if (got == "") != (tc.want == "") || !strings.Contains(got, tc.want) {
-				t.Errorf("verdict %q, want %q in it", got, tc.want)
+				t.Errorf("got %q, want it to contain %q", got, tc.want)
 			}
 		})
 	}
@@ -65,11 +65,11 @@ func TestLongestGap(t *testing.T) {
 		includeFaulted bool
 		want           int
 	}{
-		"between two, the first before the span": {from: 95, to: 140, want: 40},
-		"struck nodes count when all are struck": {from: 95, to: 140, includeFaulted: true, want: 30},
-		"none until the end":                     {from: 195, to: 500, want: 300},
-		"none at all":                            {from: 300, to: 500, want: 200},
-		"gaps before the span do not count":      {from: 131, to: 205, want: 70},
+		"gap starts before the span":        {from: 95, to: 140, want: 40},
+		"faulted nodes count if included":   {from: 95, to: 140, includeFaulted: true, want: 30},
+		"none until the end":                {from: 195, to: 500, want: 300},
+		"none at all":                       {from: 300, to: 500, want: 200},
+		"gaps before the span do not count": {from: 131, to: 205, want: 70},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if got := longestGap(acks, span{at(tc.from), at(tc.to)}, tc.includeFaulted); got != time.Duration(tc.want)*time.Millisecond {
@@ -83,17 +83,17 @@ func TestTestNode_tracksFaults(t *testing.T) {
 	tn := newTestNode(0, &region.Node{Name: "us-1", URL: "http://198.18.1.2:8080"})
 	before := time.Now()
 	if tn.faultSince(before) != faultNone {
-		t.Error("excused without a strike")
+		t.Error("a healthy node reports a fault")
 	}
 	tn.beginFault(faultPartition)
 	if tn.faultSince(before) != faultPartition {
-		t.Error("not excused while struck")
+		t.Error("a faulted node reports no fault")
 	}
 	tn.endFault()
 	if tn.faultSince(before) != faultPartition {
-		t.Error("a request that began while the node was struck is not excused")
+		t.Error("no fault is reported for a request that began before the fault ended")
 	}
 	if tn.faultSince(time.Now()) != faultNone {
-		t.Error("a request that began after the strike is excused")
+		t.Error("a fault is reported for a request that began after the fault ended")
 	}
 }

@@ -170,7 +170,7 @@ func (tc *testCluster) awaitHealthy(ctx context.Context) error {
 			return nil
 		}
 		if sleep(ctx, 30*time.Millisecond) != nil {
-			return fmt.Errorf("not whole again after %s: %s", settleTimeout, reason)
+			return fmt.Errorf("the region did not recover within %s: %s", settleTimeout, reason)
 		}
 	}
 }
@@ -201,7 +201,7 @@ func (tc *testCluster) unhealthyReason(ctx context.Context) string {
 		}
 		for _, member := range state.Members {
 			if !member.Voter { // a node with a new disk is ready before it votes, so another fault now would break the quorum
-				return member.Node + " has no vote yet"
+				return member.Node + " is not a voter yet"
 			}
 		}
 	}
@@ -219,7 +219,7 @@ func (tc *testCluster) leader(ctx context.Context) (*testNode, error) {
 			return tn, nil
 		}
 	}
-	return nil, fmt.Errorf("%s is nobody's node", node.Name)
+	return nil, fmt.Errorf("leader %s is not a node of this cluster", node.Name)
 }
 
 // nodesExcept returns all nodes other than the given one.

@@ -79,7 +79,7 @@ func (m *postgresMirror) kill() error {
 	_ = m.process.Wait()
 	state := m.process.ProcessState
 	if m.process = nil; state.Exited() {
-		return fmt.Errorf("domicile mirror ended by itself (%s): see %s", state, m.log)
+		return fmt.Errorf("domicile mirror exited unexpectedly (%s); see %s", state, m.log)
 	}
 	return nil
 }
@@ -115,7 +115,7 @@ func (m *postgresMirror) audit(ctx context.Context) (rows int) {
 	region := m.cluster.mirror.state
 	for id := range found {
 		if region[id] == nil {
-			m.cluster.recorder.violationf("TABLES: they have rows of organization %s, which is not there", id)
+			m.cluster.recorder.violationf("TABLES: found rows for organization %s, which does not exist", id)
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(region)) {
@@ -150,7 +150,7 @@ func (m *postgresMirror) read(ctx context.Context) (regionFacts, error) {
 	err = retry(ctx, func(int) error {
 		m.cluster.mirror.catchUp(ctx)
 		if err := conn.QueryRow(ctx, "SELECT position FROM domicile.mirror").Scan(&position); err != nil || position != m.cluster.mirror.cursor {
-			return errors.Join(fmt.Errorf("they are at %q after %s, and the feed is at %q", position, finishTimeout, m.cluster.mirror.cursor), err)
+			return errors.Join(fmt.Errorf("the tables are at %q after %s, but the feed is at %q", position, finishTimeout, m.cluster.mirror.cursor), err)
 		}
 		return nil
 	})

@@ -30,7 +30,7 @@ func readReleases() ([]release, error) {
 		}
 	}
 	if len(list) == 0 {
-		return nil, errors.New("nothing was released yet")
+		return nil, errors.New("RELEASES lists no releases")
 	}
 	return list, nil
 }
@@ -91,7 +91,7 @@ const (
 // upgrade upgrades a region from a release to the current binary while clients write and read. The clients check that
 // responses are correct but ignore their latency, which each release's own chaos test covers.
 func upgrade(ctx context.Context, s settings, from release, dir string) error {
-	fmt.Printf("%s → present\n", from.version)
+	fmt.Printf("%s → current\n", from.version)
 	old, err := buildRelease(ctx, from, dir)
 	if err != nil {
 		return err
@@ -146,14 +146,14 @@ func upgrade(ctx context.Context, s settings, from release, dir string) error {
 		err := errors.Join(users.changeGroups(ctx), step.do(ctx), users.checkAllClaims(ctx))
 		result := clients.recorder.takeStats()
 		if writes += len(result.acks); result.violations > 0 {
-			err = errors.Join(err, fmt.Errorf("%d broken promises: %s", result.violations, strings.Join(result.examples, "\n")))
+			err = errors.Join(err, fmt.Errorf("%d violations: %s", result.violations, strings.Join(result.examples, "\n")))
 		}
 		if err != nil {
 			return fmt.Errorf("%s: %w", step.name, err)
 		}
 		fmt.Printf("  ok  %-68s %6.1f s\n", step.name, time.Since(began).Seconds())
 	}
-	fmt.Printf("      %d writes; %d times an application heard what it did before\n", writes, users.verified)
+	fmt.Printf("      %d writes; the claims were verified %d times\n", writes, users.verified)
 	return nil
 }
 
@@ -180,31 +180,31 @@ func upgradeSteps(clients *testCluster, users *signInFixture, leader *testNode, 
 		earlyStatus = http.StatusServiceUnavailable
 	}
 	return []step{
-		{"clients are at work", func(ctx context.Context) error { return sleep(ctx, 2*time.Second) }, always},
-		{"the first follower comes to the new release", restartWith(followers[0], current), always},
-		{"what a newer level brings waits for it", func(ctx context.Context) error {
+		{"clients are running", func(ctx context.Context) error { return sleep(ctx, 2*time.Second) }, always},
+		{"the first follower is upgraded", restartWith(followers[0], current), always},
+		{"features of a newer level wait for that level", func(ctx context.Context) error {
 			return endQuiet(ctx, r, followers[0].node, earlyStatus)
 		}, ifLowerLevel},
-		{"it goes back to the old one, and comes again", func(ctx context.Context) error {
+		{"the first follower is rolled back and upgraded again", func(ctx context.Context) error {
 			return errors.Join(restartWith(followers[0], old)(ctx), restartWith(followers[0], current)(ctx))
 		}, always},
-		{"the second follower comes", restartWith(followers[1], current), always},
-		{"the region is still of the old level", func(ctx context.Context) error { return r.AwaitLevel(ctx, level) }, ifLowerLevel},
-		{"the leader comes", restartWith(leader, current), always},
-		{"the region has the present level", func(ctx context.Context) error { return r.AwaitLevel(ctx, command.MaxLevel) }, always},
-		{"what its level can do is done", func(ctx context.Context) error {
+		{"the second follower is upgraded", restartWith(followers[1], current), always},
+		{"the region is still at the old level", func(ctx context.Context) error { return r.AwaitLevel(ctx, level) }, ifLowerLevel},
+		{"the leader is upgraded", restartWith(leader, current), always},
+		{"the region reaches the current level", func(ctx context.Context) error { return r.AwaitLevel(ctx, command.MaxLevel) }, always},
+		{"features of the current level work", func(ctx context.Context) error {
 			return errors.Join(endQuiet(ctx, r, r.Nodes[0], http.StatusNoContent), users.signInAll(ctx))
 		}, always},
-		{"the nodes compare their full state, and find it equal", r.AwaitComparison, always},
-		{"every acknowledged write is on every node, once, and the nodes agree", audit, always},
-		{"a restart of all nodes keeps it so", func(ctx context.Context) error {
+		{"the nodes compare their full state and find no difference", r.AwaitComparison, always},
+		{"the nodes agree and have every acknowledged write exactly once", audit, always},
+		{"the data survives a restart of all nodes", func(ctx context.Context) error {
 			err := killAll(ctx, &trial{cluster: clients})
 			for _, tn := range clients.nodes {
 				err = errors.Join(err, tn.start())
 			}
 			return errors.Join(err, clients.awaitHealthy(ctx), audit(ctx))
 		}, always},
-		{"the old release refuses the new data", func(ctx context.Context) error { return checkRejectsData(ctx, r.Nodes[0], old) }, ifLowerLevel},
+		{"the old release rejects the new data", func(ctx context.Context) error { return checkRejectsData(ctx, r.Nodes[0], old) }, ifLowerLevel},
 		{"the old release runs on the new data", func(ctx context.Context) error {
 			return errors.Join(restartWith(clients.nodes[0], old)(ctx), audit(ctx))
 		}, ifSameLevel},
@@ -219,7 +219,7 @@ func endQuiet(ctx context.Context, r *region.Region, node *region.Node, want int
 		return err
 	}
 	if status != want {
-		return fmt.Errorf("status %d where %d is due: %s", status, want, raw)
+		return fmt.Errorf("got status %d, want %d: %s", status, want, raw)
 	}
 	return nil
 }
@@ -235,14 +235,14 @@ func checkRejectsData(ctx context.Context, node *region.Node, old string) error 
 	}
 	exit, err := node.Wait(20 * time.Second)
 	if err != nil || exit == nil {
-		return fmt.Errorf("it runs, or ended in order: %v", errors.Join(exit, err))
+		return fmt.Errorf("the old release is still running or exited without an error: %v", errors.Join(exit, err))
 	}
 	log, err := os.ReadFile(node.Log())
 	if err != nil {
 		return err
 	}
 	if !strings.Contains(string(log), "run a newer release") && !strings.Contains(string(log), "run the release that wrote it") {
-		return errors.New("its log does not say that a newer release is needed")
+		return errors.New("the old release did not log that a newer release is required")
 	}
 	return nil
 }

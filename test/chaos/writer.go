@@ -107,7 +107,7 @@ func decodeID(body []byte) (string, error) {
 		return "", err
 	}
 	if resource.ID == "" {
-		return "", fmt.Errorf("no id in %s", body)
+		return "", fmt.Errorf("no ID in %s", body)
 	}
 	return resource.ID, nil
 }
@@ -188,7 +188,7 @@ func (w *writer) createUser(ctx context.Context) {
 		return
 	}
 	if err != nil {
-		w.cluster.recorder.violationf("%s created %s and does not find it: %v", w.name, l.userName, err)
+		w.cluster.recorder.violationf("%s created %s but cannot find it: %v", w.name, l.userName, err)
 		return
 	}
 	l.ackCreate(id)
@@ -202,14 +202,14 @@ func (w *writer) findUserID(ctx context.Context, userName string) (string, error
 		path: "/Users?filter=" + url.QueryEscape(fmt.Sprintf("userName eq %q", userName)),
 	})
 	if !ok {
-		return "", fmt.Errorf("no answer")
+		return "", fmt.Errorf("the search request failed")
 	}
 	users, _, err := decodeList(resp.body)
 	if err != nil {
 		return "", err
 	}
 	if len(users) != 1 {
-		return "", fmt.Errorf("%d users have the name", len(users))
+		return "", fmt.Errorf("found %d users with this name, want 1", len(users))
 	}
 	return users[0].ID, nil
 }
@@ -273,7 +273,7 @@ func (w *writer) sendWithRetry(ctx context.Context, wr write) (response, bool) {
 			}
 		}
 		if time.Since(start) > writeTimeout {
-			w.cluster.recorder.violationf("%s %s of %s was not acknowledged in %s", w.name, wr.kind, wr.key, writeTimeout)
+			w.cluster.recorder.violationf("%s %s of %s was not acknowledged within %s", w.name, wr.kind, wr.key, writeTimeout)
 			return resp, false
 		}
 	}

@@ -68,7 +68,7 @@ func (s *scenario) checkOpsResponse(ctx context.Context, pod, path, text string)
 	}
 	_, body, err := region.Call(ctx, s.client, http.MethodGet, "http://"+found.Status.PodIP+":9080"+path, "", "", nil)
 	if err == nil && !strings.Contains(string(body), text) {
-		return fmt.Errorf("%s of %s lacks %q", path, pod, text)
+		return fmt.Errorf("%s on %s does not contain %q", path, pod, text)
 	}
 	return err
 }
@@ -104,5 +104,5 @@ func (s *scenario) checkVolumeRetained(ctx context.Context) error {
 			return err
 		}
 	}
-	return errors.Join(errors.New("no volume of us-1 is kept"), err)
+	return errors.Join(errors.New("the previous volume of us-1 was not retained"), err)
 }

@@ -75,7 +75,7 @@ func (l *loadGenerator) checkUserCount(ctx context.Context, scim region.API) err
 		return err
 	}
 	if created := l.created.Load(); created == 0 || list.TotalResults != created {
-		return fmt.Errorf("%d users were created, and the region has %d", created, list.TotalResults)
+		return fmt.Errorf("%d users were created, but the region has %d", created, list.TotalResults)
 	}
 	return nil
 }

@@ -15,7 +15,7 @@ import (
 )
 
 func main() {
-	binary := flag.String("binary", "bin/domicile", "the binary that the image would have")
+	binary := flag.String("binary", "bin/domicile", "path to the domicile binary to use as the image")
 	flag.Parse()
 	var err error
 	if dir := os.Getenv(dirEnv); dir != "" {

@@ -49,7 +49,7 @@ func (p *process) run(ctx, podCtx context.Context) error {
 	go p.runProbes(podCtx)
 	select {
 	case <-exited:
-		return fmt.Errorf("ended by itself: %s", cmd.ProcessState)
+		return fmt.Errorf("exited unexpectedly: %s", cmd.ProcessState)
 	case <-podCtx.Done():
 	}
 	_ = cmd.Process.Signal(syscall.SIGTERM) // if the process has already exited, the select below handles that

@@ -36,15 +36,15 @@ type step struct {
 }
 
 var steps = []step{
-	{name: "a Secret with ca.key is refused", helm: install + " --set keysSecret=too-much", wantErr: "holds ca.key"},
-	{name: "found a region, with TLS", helm: install + " -f test/chart/values/full.yaml", nodes: 3, after: (*scenario).checkMemoryLimit},
+	{name: "a Secret with ca.key is rejected", helm: install + " --set keysSecret=too-much", wantErr: "holds ca.key"},
+	{name: "bootstrap a region with TLS", helm: install + " -f test/chart/values/full.yaml", nodes: 3, after: (*scenario).checkMemoryLimit},
 	{name: "3 → 5", helm: upgrade + "replicas=5", nodes: 5, underLoad: true, after: (*scenario).checkOpenShiftValues},
 	{name: "5 → 3, removing the leader", helm: upgrade + "replicas=3", nodes: 3, underLoad: true},
 	{name: "3 → 5 by a rollback", helm: "rollback us", nodes: 5, underLoad: true, replacedVolumes: "data-us-3 data-us-4"},
-	{name: "a wrong value changes nothing", helm: upgrade + "replicas=3,config.log.level=loud", nodes: 5, wantErr: `log.level "loud"`},
+	{name: "an invalid value changes nothing", helm: upgrade + "replicas=3,config.log.level=loud", nodes: 5, wantErr: `log.level "loud"`},
 	{name: "a wrong path changes nothing", helm: upgrade + "check=files,config.brand.logo=/typo.svg", nodes: 5, wantErr: "open /typo.svg"},
 	{name: "5 → 0", helm: upgrade + "replicas=0"},
-	{name: "0 → 3 is refused", helm: upgrade + "replicas=3", wantErr: "start it with 5 replicas"},
+	{name: "0 → 3 is rejected", helm: upgrade + "replicas=3", wantErr: "start it with 5 replicas"},
 	{name: "0 → 5", helm: upgrade + "replicas=5", nodes: 5},
 	{name: "uninstall", helm: "uninstall us"},
 	{name: "install again, without TLS", helm: install + " --set replicas=5", nodes: 5},
@@ -66,7 +66,7 @@ var steps = []step{
 		replacedVolumes: "data-us-0", wantErr: "claims (data-us-1, data-us-2)",
 	},
 	startAfterRollback,
-	{name: "a restore beside data is refused", helm: upgrade + "replicas=0,restore.from=latest", nodes: 3, wantErr: "data-us-1 still exists"},
+	{name: "a restore is rejected if data exists", helm: upgrade + "replicas=0,restore.from=latest", nodes: 3, wantErr: "data-us-1 still exists"},
 	{
 		name: "recover from one volume", manual: "Recover from a surviving volume",
 		nodes: 3, replacedPods: allPods, replacedVolumes: "data-us-0 data-us-1 data-us-2",
@@ -176,7 +176,7 @@ func (s *scenario) runStep(ctx context.Context, step step) error {
 			output += strings.TrimPrefix(log, earlier[i])
 		}
 		if err == nil || !strings.Contains(output, step.wantErr) {
-			return errors.Join(fmt.Errorf("it was not refused with %q", step.wantErr), err)
+			return errors.Join(fmt.Errorf("the step did not fail with %q", step.wantErr), err)
 		}
 	} else if err != nil {
 		return err
@@ -200,7 +200,7 @@ func readLogs(files []string) (logs []string) {
 func (s *scenario) checkSize(ctx context.Context, nodes int) error {
 	pods, err := s.kube.uids(ctx, nodePods)
 	if ready := s.services.readyEndpoints("us"); len(pods) != nodes || len(ready) != nodes {
-		return errors.Join(err, fmt.Errorf("there are %d pods, and %d are ready", len(pods), len(ready)))
+		return errors.Join(err, fmt.Errorf("got %d pods, %d of them ready", len(pods), len(ready)))
 	}
 	if err != nil || nodes == 0 {
 		return err
@@ -216,7 +216,7 @@ func (s *scenario) checkSize(ctx context.Context, nodes int) error {
 	}
 	unhealthy := func(m api.Member) bool { return !m.Voter || m.State != "up" || pods[m.Node] == "" }
 	if len(list.Members) != nodes || slices.ContainsFunc(list.Members, unhealthy) {
-		return fmt.Errorf("the members are %+v", list.Members)
+		return fmt.Errorf("unexpected cluster members: %+v", list.Members)
 	}
 	return nil
 }

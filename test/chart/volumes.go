@@ -46,7 +46,7 @@ func (p *process) mount(ctx context.Context, v volume, target string) error {
 		}
 		return nil
 	}
-	return fmt.Errorf("volume %s is of an unknown kind", v.Name)
+	return fmt.Errorf("volume %s has an unsupported type", v.Name)
 }
 
 // applyFSGroup gives the pod's fsGroup ownership of a volume, following the OnRootMismatch policy.
@@ -93,7 +93,7 @@ func (p *process) projectedFiles(ctx context.Context, s source) (map[string][]by
 		}
 		return files, nil
 	}
-	return nil, errors.New("a source of files is of an unknown kind")
+	return nil, errors.New("projected volume source has an unsupported type")
 }
 
 func readSelectedKeys[T string | []byte](ctx context.Context, kube kubernetes, kind string, s *selection) (map[string][]byte, error) {

@@ -16,7 +16,7 @@ import (
 
 // conversationsDir names a directory of external conversations in the format described in
 // scim/scimtest/testdata/FORMAT.md.
-var conversationsDir = flag.String("conversations", "", "a directory of conversations to replay instead of those that travel with the project")
+var conversationsDir = flag.String("conversations", "", "directory of conversations to replay instead of the built-in ones")
 
 // binary is built once for all tests.
 var binary string
@@ -92,8 +92,7 @@ func printReport(t *testing.T, own, strict scimtest.Report) {
 			t.Error(err)
 		}
 	}
-	fmt.Print("\nA conversation counts for each section it is about. Its own profile is interop, entra for Entra's, strict for rfc-21.\n" +
-		"Quirks that strict refuses; nothing changed when it did:\n\n")
+	fmt.Print("\nA conversation is counted in each section that it covers. Its own profile is interop, except for Entra (entra) and rfc-21 (strict).\nQuirks that the strict profile rejects without changing any data:\n\n")
 	list := tabwriter.NewWriter(os.Stdout, 0, 0, 3, ' ', 0)
 	for _, result := range strict {
 		for _, f := range result.Refusals {
@@ -126,7 +125,7 @@ func checkAllRejected(t *testing.T, strict scimtest.Report) {
 	}
 	for _, r := range strictRejections {
 		if replayed[r.conversation] && !rejected[[2]string{r.conversation, r.step}] {
-			t.Errorf("strict grants what it is said to refuse: %s, %s", r.conversation, r.step)
+			t.Errorf("the strict profile accepted a step that it should reject: %s, %s", r.conversation, r.step)
 		}
 	}
 }
@@ -145,7 +144,7 @@ func TestSections_coverEveryConversation(t *testing.T) {
 	}
 	for id := range sections {
 		if !known[id] {
-			t.Errorf("there is no conversation %s", id)
+			t.Errorf("conversation %s does not exist", id)
 		}
 	}
 }

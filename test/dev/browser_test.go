@@ -93,7 +93,7 @@ func clickAndWait(t *testing.T, browser context.Context, what, selector string) 
 		time.Sleep(50 * time.Millisecond)
 	}
 	location, text := currentPage(browser)
-	t.Fatalf("%s: no other page after %s:\n%s", what, location, text)
+	t.Fatalf("%s: the browser did not navigate away from %s:\n%s", what, location, text)
 }
 
 // currentPage returns the URL and the text of the current page.
@@ -149,7 +149,7 @@ func screenshot(t *testing.T, browser context.Context, name string) {
 		return
 	}
 	for _, mode := range displayModes {
-		step(t, browser, "look"+mode.suffix, mode.set)
+		step(t, browser, "set the display mode"+mode.suffix, mode.set)
 		png, err := chromedp.Run(browser, chromedp.FullScreenshot(100))
 		if err != nil {
 			t.Fatal(err)
@@ -158,7 +158,7 @@ func screenshot(t *testing.T, browser context.Context, name string) {
 			t.Error(err)
 		}
 	}
-	step(t, browser, "look as before", displayModes[0].set)
+	step(t, browser, "reset the display mode", displayModes[0].set)
 }
 
 // homeURL returns the base URL of a region's pages.
@@ -181,8 +181,8 @@ func startSignIn(t *testing.T, browser context.Context, page, email string) {
 // submitEmail enters an email address on the current sign-in page and submits the form.
 func submitEmail(t *testing.T, browser context.Context, email string) {
 	t.Helper()
-	step(t, browser, "type the address", chromedp.WaitVisible(inputEmail), chromedp.SetValue(inputEmail, email))
-	clickAndWait(t, browser, "send the address", buttonStart)
+	step(t, browser, "enter the email address", chromedp.WaitVisible(inputEmail), chromedp.SetValue(inputEmail, email))
+	clickAndWait(t, browser, "submit the email address", buttonStart)
 }
 
 // authenticate submits the credentials on the page of the demo identity provider.
@@ -215,7 +215,7 @@ func sendCallback(t *testing.T, browser context.Context, values url.Values) {
 	query := authorizationRequest(t, browser)
 	values.Set("state", query.Get("state"))
 	values.Set("iss", laptop.IdP.Issuer)
-	step(t, browser, "answer", chromedp.Navigate(query.Get("redirect_uri")+"?"+values.Encode()))
+	step(t, browser, "open the callback", chromedp.Navigate(query.Get("redirect_uri")+"?"+values.Encode()))
 }
 
 // authorizationRequest returns the parameters of the authorization request from the URL of the identity provider's
@@ -225,7 +225,7 @@ func authorizationRequest(t *testing.T, browser context.Context) url.Values {
 	location, _ := currentPage(browser)
 	u, err := url.Parse(location)
 	if err != nil || u.Query().Get("redirect_uri") == "" {
-		t.Fatalf("%s is no authorization request: %v", location, err)
+		t.Fatalf("%s is not an authorization request: %v", location, err)
 	}
 	return u.Query()
 }
@@ -237,7 +237,7 @@ func demoUser(t *testing.T, email string) dev.LoginManifest {
 			return l
 		}
 	}
-	t.Fatalf("%s is no demo person", email)
+	t.Fatalf("%s is not a demo user", email)
 	return dev.LoginManifest{}
 }
 
@@ -251,7 +251,7 @@ func setActive(t *testing.T, o dev.OrganizationManifest, userName string, active
 	}
 	callSCIM(t, o, http.MethodGet, "/Users?filter=userName%20eq%20%22"+userName+"%22", nil, &found)
 	if len(found.Resources) != 1 {
-		t.Fatalf("found %d users %s", len(found.Resources), userName)
+		t.Fatalf("found %d users named %s, want 1", len(found.Resources), userName)
 	}
 	callSCIM(t, o, http.MethodPatch, "/Users/"+found.Resources[0].ID, map[string]any{
 		"schemas":    []string{"urn:ietf:params:scim:api:messages:2.0:PatchOp"},

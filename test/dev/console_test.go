@@ -38,7 +38,7 @@ func TestBrowser_onboardsCustomerInConsole(t *testing.T) { onboardCustomer(t, tr
 // submitted after the session has ended is not lost.
 func TestBrowser_onboardsCustomerWithoutJavaScript(t *testing.T) {
 	owner, console, email := onboardCustomer(t, false)
-	step(t, owner, "see the people", chromedp.Navigate(console+"/people"), chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {
+	step(t, owner, "open the people page", chromedp.Navigate(console+"/people"), chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {
 		_, err := cdp.Call(ctx, tab, network.ClearBrowserCookies, cdp.Empty{})
 		return err
 	}))
@@ -49,7 +49,7 @@ func TestBrowser_onboardsCustomerWithoutJavaScript(t *testing.T) {
 	defer closeTab()
 	signInByEmail(t, tab, laptop.Regions[1], email)
 	awaitText(t, tab, console, "Overview")
-	clickAndWait(t, owner, "send it again", "main form button")
+	clickAndWait(t, owner, "resubmit the form", "main form button")
 	awaitText(t, owner, console+"/people", "late@late.example")
 }
 
@@ -76,7 +76,7 @@ func onboardCustomer(t *testing.T, withJavaScript bool) (owner context.Context, 
 	clickAndWait(t, operator, "open the console", "main form button")
 	awaitText(t, operator, home+"/region", "Nodes")
 	screenshot(t, operator, "console-region")
-	step(t, operator, "see the organizations", chromedp.Navigate(home+"/region/organizations"))
+	step(t, operator, "open the organizations page", chromedp.Navigate(home+"/region/organizations"))
 	submitForm(t, operator, "create", "#name", "Hopper", "#slug", slug, `input[name="root.email"]`, rootEmail)
 	awaitText(t, operator, home+"/region/organizations", "Hopper was created.")
 	t.Cleanup(func() { // deleting the organization releases the domain
@@ -90,7 +90,7 @@ func onboardCustomer(t *testing.T, withJavaScript bool) (owner context.Context, 
 		enrollPasskey(t, owner, awaitEmail(t, rootEmail, enrollmentLink))
 		signInWithPasskey(t, owner, eu.LoginURL+"/local?return_to=/console")
 	} else {
-		step(t, operator, "see the people", chromedp.Navigate(console+"/people"))
+		step(t, operator, "open the people page", chromedp.Navigate(console+"/people"))
 		submitForm(t, operator, "invite", "#email", email, "#role", "owner")
 		submitForm(t, operator, "invite") // inviting an owner requires confirmation
 		signInByEmail(t, owner, eu, email)
@@ -100,7 +100,7 @@ func onboardCustomer(t *testing.T, withJavaScript bool) (owner context.Context, 
 	connectProvider(t, operator, owner, home, slug)
 	organization := provisionGroup(t, owner, console, withJavaScript)
 
-	step(t, owner, "see what groups lead to", chromedp.Navigate(console+"/rules"))
+	step(t, owner, "open the group mappings", chromedp.Navigate(console+"/rules"))
 	submitForm(t, owner, "review", `input[name="auto.roles.group"]`, "Compilers", `tr:has(input[name="auto.roles.group"]) select`, "administrator")
 	awaitText(t, owner, console+"/rules", "Apply changes")
 	screenshot(t, owner, "console-preview")
@@ -111,14 +111,14 @@ func onboardCustomer(t *testing.T, withJavaScript bool) (owner context.Context, 
 	signInWithSSO(t, person, eu, demoUser(t, grace))
 	awaitText(t, person, home+"/", "Grace Brewster")
 	setActive(t, organization, grace, false)
-	step(t, person, "go on", chromedp.Navigate(home+"/console"))
+	step(t, person, "open the console", chromedp.Navigate(home+"/console"))
 	awaitText(t, person, eu.LoginURL, "Sign in")
 	return owner, console, email
 }
 
 func disableJavaScript(t *testing.T, browser context.Context) {
 	t.Helper()
-	step(t, browser, "run no script", chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {
+	step(t, browser, "disable JavaScript", chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {
 		_, err := cdp.Call(ctx, tab, emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{Value: true})
 		return err
 	}))
@@ -129,7 +129,7 @@ func disableJavaScript(t *testing.T, browser context.Context) {
 func connectProvider(t *testing.T, operator, owner context.Context, home, slug string) {
 	t.Helper()
 	spare, console := laptop.IdP.Spare, home+"/console/"+slug
-	step(t, owner, "see the domains", chromedp.Navigate(console+"/domains"))
+	step(t, owner, "open the domains page", chromedp.Navigate(console+"/domains"))
 	submitForm(t, owner, "claim", `input[name="name"]`, spare.Domain)
 	awaitText(t, owner, console+"/domains", "Not verified")
 	value, err := chromedp.Run(owner, chromedp.Evaluate[string](`document.querySelectorAll(".values [data-copy]")[1].dataset.copy`))
@@ -155,13 +155,13 @@ func connectProvider(t *testing.T, operator, owner context.Context, home, slug s
 	submitForm(t, owner, "submit")
 	awaitText(t, owner, console+"/requests/", "The operator of the service is reviewing your request.")
 
-	step(t, operator, "see what waits", chromedp.Navigate(home+"/region/reviews"))
-	clickAndWait(t, operator, "see what waits", fmt.Sprintf(`a[href*=%q]`, slug))
+	step(t, operator, "open the pending reviews", chromedp.Navigate(home+"/region/reviews"))
+	clickAndWait(t, operator, "open the request", fmt.Sprintf(`a[href*=%q]`, slug))
 	awaitText(t, operator, console+"/requests/", "Changes")
 	screenshot(t, operator, "console-review")
 	submitForm(t, operator, "approve")
 	awaitText(t, operator, console+"/requests/", "The request was approved.")
-	step(t, owner, "look again", chromedp.Reload())
+	step(t, owner, "reload", chromedp.Reload())
 	submitForm(t, owner, "activate")
 	awaitText(t, owner, console+"/requests/", "now sign in through")
 }
@@ -169,7 +169,7 @@ func connectProvider(t *testing.T, operator, owner context.Context, home, slug s
 // provisionGroup creates a SCIM token in the console and uses it to provision a user and a group.
 func provisionGroup(t *testing.T, owner context.Context, console string, withJavaScript bool) (organization dev.OrganizationManifest) {
 	t.Helper()
-	step(t, owner, "see directory sync", chromedp.Navigate(console+"/directory-sync"))
+	step(t, owner, "open the directory sync page", chromedp.Navigate(console+"/directory-sync"))
 	submitForm(t, owner, "create-token", "#name", "Hopper’s provider")
 	awaitText(t, owner, console+"/directory-sync", "This is shown only once.")
 	var err error
@@ -195,7 +195,7 @@ func provisionGroup(t *testing.T, owner context.Context, console string, withJav
 		"schemas": []string{"urn:ietf:params:scim:schemas:core:2.0:Group"}, "displayName": "Compilers", "members": []map[string]any{{"value": created.ID}},
 	}, nil)
 	if !withJavaScript {
-		step(t, owner, "look again", chromedp.Reload())
+		step(t, owner, "reload", chromedp.Reload())
 	}
 	awaitText(t, owner, console+"/directory-sync", "Your identity provider is connected") // with JavaScript, the page updates without a reload
 	return organization

@@ -27,7 +27,7 @@ func TestManifest_listsRegionsNodesAndOrganizations(t *testing.T) {
 		}
 		for _, n := range r.Nodes {
 			if n.PID == 0 || syscall.Kill(n.PID, 0) != nil {
-				t.Errorf("node %s has no process of its own (%d)", n.ID, n.PID)
+				t.Errorf("node %s has no running process (PID %d)", n.ID, n.PID)
 			}
 			if _, err := os.Stat(n.Data); err != nil {
 				t.Error(err)
@@ -49,7 +49,7 @@ func TestManifest_listsRegionsNodesAndOrganizations(t *testing.T) {
 func TestDemo_mapsGroupsToTeams(t *testing.T) {
 	_, command, found := strings.Cut(laptop.out.String(), "bin/domicile explain ")
 	if !found {
-		t.Fatal("no command is named that explains")
+		t.Fatal("the output does not contain an explain command")
 	}
 	command, _, _ = strings.Cut(command, "\n")
 	out, err := exec.Command(laptop.binary, append([]string{"explain"}, strings.Fields(command)...)...).CombinedOutput()
@@ -58,7 +58,7 @@ func TestDemo_mapsGroupsToTeams(t *testing.T) {
 	}
 	for _, want := range []string{`administrator by group "IT"`, `team Engineering`} {
 		if !strings.Contains(string(out), want) {
-			t.Errorf("explain %s does not say %q:\n%s", command, want, out)
+			t.Errorf("output of explain %s does not contain %q:\n%s", command, want, out)
 		}
 	}
 }
@@ -67,7 +67,7 @@ func TestToken_wrongRegionErrorNamesCorrectRegion(t *testing.T) {
 	us, eu := laptop.Regions[0], laptop.Regions[1]
 	status, body := createUser(t, eu.Organizations[0].SCIM.Base, us.Organizations[0].SCIM.Token, "stray@acme.example")
 	if status != http.StatusUnauthorized || !strings.Contains(body, us.URL) || !strings.Contains(body, "urn:ietf:params:scim:api:messages:2.0:Error") {
-		t.Errorf("status %d, answer %s; want a SCIM 401 that names %s", status, body, us.URL)
+		t.Errorf("status %d, body %s; want a SCIM 401 that names %s", status, body, us.URL)
 	}
 }
 
@@ -86,7 +86,7 @@ func TestKilledNode_causesNoErrorsAndIsNotRestarted(t *testing.T) {
 		t.Fatal(err)
 	}
 	if pid := laptop.Regions[0].Nodes[1].PID; pid != 0 {
-		t.Errorf("us-2 came back by itself as %d", pid)
+		t.Errorf("us-2 was restarted automatically with PID %d", pid)
 	}
 	if err := laptop.controlNode("restart", "us-2"); err != nil {
 		t.Fatal(err)
@@ -107,10 +107,10 @@ func TestSecondStart_keepsTheData(t *testing.T) {
 	}
 	restarted := laptop.Regions[1].Organizations[0]
 	if restarted.ID != o.ID || restarted.SCIM.Token != o.SCIM.Token {
-		t.Errorf("the organization was %+v and is %+v", o, restarted)
+		t.Errorf("the organization changed from %+v to %+v", o, restarted)
 	}
 	if status, _ := createUser(t, restarted.SCIM.Base, restarted.SCIM.Token, "KEPT@nordwind.example"); status != http.StatusConflict {
-		t.Errorf("status %d for a user that was there before the restart, want 409", status)
+		t.Errorf("status %d for a user that existed before the restart, want 409", status)
 	}
 	if err := laptop.stop(); err != nil {
 		t.Fatal(err)

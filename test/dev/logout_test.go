@@ -22,7 +22,7 @@ func TestBrowser_signOutEndsIdentityProviderSession(t *testing.T) {
 	us := laptop.Regions[0]
 	browser := newSignedInBrowser(t, us, "ada@acme.example", "Ada Byron")
 
-	step(t, browser, "follow a link to the logout", chromedp.Navigate(homeURL(us)+"/logout"))
+	step(t, browser, "open the sign-out page", chromedp.Navigate(homeURL(us)+"/logout"))
 	awaitText(t, browser, homeURL(us)+"/logout", "Sign out?")
 	screenshot(t, browser, "sign-out")
 	clickAndWait(t, browser, "stay", `.aside a`)
@@ -36,7 +36,7 @@ func TestBrowser_signOutEndsIdentityProviderSession(t *testing.T) {
 	submitEmail(t, browser, "ada@acme.example")
 	awaitText(t, browser, laptop.IdP.Issuer, "Demo identity provider") // the IdP session has ended
 
-	step(t, browser, "follow a link to the logout", chromedp.Navigate(homeURL(us)+"/logout"))
+	step(t, browser, "open the sign-out page", chromedp.Navigate(homeURL(us)+"/logout"))
 	awaitText(t, browser, homeURL(us)+"/logout", "You are signed out")
 	clickAndWait(t, browser, "sign in again", `a.button`)
 	awaitText(t, browser, us.LoginURL, "Work e-mail")
@@ -74,8 +74,8 @@ func TestBrowser_signsInToAndOutOfApplication(t *testing.T) {
 	awaitText(t, browser, laptop.IdP.Issuer, "Demo identity provider") // the IdP session has ended
 	authenticate(t, browser, demoUser(t, "alan@acme.example"))
 	awaitText(t, browser, app+"/", "Engineering: member")
-	step(t, browser, "sign out here", chromedp.Navigate(homeURL(us)+"/"))
-	clickAndWait(t, browser, "sign out here", buttonSignOut)
+	step(t, browser, "open the region's page", chromedp.Navigate(homeURL(us)+"/"))
+	clickAndWait(t, browser, "sign out of the region", buttonSignOut)
 	awaitText(t, browser, homeURL(us)+"/logout/done", "You are signed out")
 	step(t, browser, "open the application again", chromedp.Navigate(app))
 	awaitText(t, browser, app, "Sign in")
@@ -136,9 +136,9 @@ func TestBrowser_sendsBackChannelLogout(t *testing.T) {
 	case token := <-tokens:
 		ended, err := provider.Verifier(&oidc.Config{ClientID: registered.ID}).VerifyLogout(t.Context(), token)
 		if err != nil || ended.Subject != userInfo.Subject || ended.SessionID == "" {
-			t.Errorf("the logout token of %s says %+v: %v", userInfo.Subject, ended, err)
+			t.Errorf("the logout token for %s is %+v: %v", userInfo.Subject, ended, err)
 		}
 	case <-time.After(20 * time.Second):
-		t.Error("the application is not told")
+		t.Error("the application received no logout token")
 	}
 }

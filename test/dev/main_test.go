@@ -78,7 +78,7 @@ func (i *installation) start(args ...string) error {
 	for !strings.Contains(i.out.String(), "Ctrl-C") {
 		if time.Now().After(deadline) || i.cmd.ProcessState != nil || syscall.Kill(i.cmd.Process.Pid, 0) != nil {
 			_ = i.cmd.Process.Kill()
-			return fmt.Errorf("domicile dev printed no table: %s", i.out.String())
+			return fmt.Errorf("domicile dev printed no summary: %s", i.out.String())
 		}
 		time.Sleep(20 * time.Millisecond)
 	}
@@ -97,7 +97,7 @@ func (i *installation) stop() error {
 		return err
 	}
 	if err := i.cmd.Wait(); err != nil {
-		return fmt.Errorf("domicile dev ended with %w: %s", err, i.out.String())
+		return fmt.Errorf("domicile dev exited with %w: %s", err, i.out.String())
 	}
 	return nil
 }

@@ -176,7 +176,7 @@ func (c *consumer) awaitRows(t *testing.T, after string, want map[string]string)
 		if time.Now().After(deadline) {
 			for _, row := range slices.Sorted(maps.Keys(want)) {
 				if value, ok := got[row]; !ok || value != want[row] {
-					t.Errorf("%s, after %s: %s is %q (there: %v), want %q", c.name, after, row, value, ok, want[row])
+					t.Errorf("%s, after %s: %s is %q (exists: %v), want %q", c.name, after, row, value, ok, want[row])
 				}
 			}
 			t.Fatalf("%s, after %s: %d rows, want %d", c.name, after, len(got), len(want))
@@ -221,7 +221,7 @@ func TestMirrors_convergeWithAPI(t *testing.T) {
 	callAsOperator(t, us, http.MethodPost, path+"/teams", map[string]any{"name": "By hand" + domain}, &team)
 	callAsOperator(t, us, http.MethodPut, path+"/teams/"+team.ID+"/members/"+ids["third"], map[string]any{"role": "administrator"}, nil)
 	callAsOperator(t, us, http.MethodPut, path+"/users/"+ids["third"]+"/roles/owner", map[string]any{}, nil)
-	awaitAll("people, a group and a team came")
+	awaitAll("users, a group and a team were created")
 
 	for _, c := range all {
 		provision("before " + c.name)
@@ -234,7 +234,7 @@ func TestMirrors_convergeWithAPI(t *testing.T) {
 	for _, c := range all {
 		c.start(t)
 	}
-	awaitAll("they were killed, and people deactivated and deleted")
+	awaitAll("the mirrors were killed and users were deactivated and deleted")
 
 	for _, c := range all {
 		c.kill()
@@ -253,7 +253,7 @@ func TestMirrors_convergeWithAPI(t *testing.T) {
 		}
 		c.start(t)
 	}
-	awaitAll("they were away for too long")
+	awaitAll("the mirrors missed events")
 }
 
 // cursor returns the position in the feed from which the mirror resumes.
@@ -297,7 +297,7 @@ func TestWebhook_exampleReceiverVerifiesSignatures(t *testing.T) {
 	deadline := time.Now().Add(60 * time.Second)
 	for delivery := deliver(); delivery.Status != http.StatusNoContent; delivery = deliver() {
 		if delivery.Status != 0 || time.Now().After(deadline) { // status 0 means that the receiver is not listening yet
-			t.Fatalf("a test is answered %+v", delivery)
+			t.Fatalf("unexpected result of a test delivery: %+v", delivery)
 		}
 		time.Sleep(time.Second)
 	}

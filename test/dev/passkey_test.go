@@ -67,7 +67,7 @@ func awaitEmail(t *testing.T, to string, pattern *regexp.Regexp) string {
 		}
 		time.Sleep(50 * time.Millisecond)
 	}
-	t.Fatalf("no letter to %s with %s", to, pattern)
+	t.Fatalf("no email to %s matches %s", to, pattern)
 	return ""
 }
 
@@ -91,7 +91,7 @@ func enrollPasskey(t *testing.T, browser context.Context, link string) {
 func signInWithPasskey(t *testing.T, browser context.Context, page string) {
 	t.Helper()
 	const button = `form[data-passkey="get"] button`
-	step(t, browser, "open the entrance", chromedp.Navigate(page), chromedp.WaitEnabled(button))
+	step(t, browser, "open the sign-in page", chromedp.Navigate(page), chromedp.WaitEnabled(button))
 	screenshot(t, browser, "entrance-"+path.Base(page))
 	step(t, browser, "use the passkey", chromedp.Click(button))
 }
@@ -118,20 +118,20 @@ func TestBrowser_enrollsAndSignsInWithPasskeys(t *testing.T) {
 	enrollPasskey(t, root, awaitEmail(t, rootEmail, enrollmentLink))
 	signInWithPasskey(t, root, eu.LoginURL+"/local")
 	awaitText(t, root, home, "Signed in until")
-	clickAndWait(t, root, "see the account", `a[href="/account"]`)
+	clickAndWait(t, root, "open the account page", `a[href="/account"]`)
 	awaitText(t, root, home+"/account", "Your sessions")
 	screenshot(t, root, "account")
-	clickAndWait(t, root, "see the keys", `a[href="/account/keys"]`)
+	clickAndWait(t, root, "open the passkeys page", `a[href="/account/keys"]`)
 	awaitText(t, root, home+"/account/keys", "10 left")
 	screenshot(t, root, "keys")
 	step(t, root, "sign out", chromedp.Navigate(home+"/logout"))
 	clickAndWait(t, root, "sign out", buttonSignOut)
 	awaitText(t, root, home+"/logout", "You are signed out")
 	if _, text := currentPage(root); strings.Contains(text, "identity provider") {
-		t.Errorf("a person who signed in here reads of an identity provider:\n%s", text)
+		t.Errorf("the page mentions an identity provider after a passkey sign-in:\n%s", text)
 	}
 	screenshot(t, root, "signed-out-here")
-	step(t, root, "go again to where a form was posted to", chromedp.Navigate(eu.LoginURL+"/local/mail?organization="+slug))
+	step(t, root, "open the target of a form with GET", chromedp.Navigate(eu.LoginURL+"/local/mail?organization="+slug))
 	awaitText(t, root, eu.LoginURL+"/local?organization="+slug, "Sign in")
 
 	breakGlass := newBrowser(t)
@@ -144,10 +144,10 @@ func TestBrowser_enrollsAndSignsInWithPasskeys(t *testing.T) {
 	clickAndWait(t, breakGlass, "type the code", `form button`)
 	awaitText(t, breakGlass, home+"/console/"+slug, "Emergency access")
 	screenshot(t, breakGlass, "break-glass-home")
-	step(t, breakGlass, "look at the settings", chromedp.Navigate(home+"/api/v1"+organization))
+	step(t, breakGlass, "read the settings", chromedp.Navigate(home+"/api/v1"+organization))
 	awaitText(t, breakGlass, home, `"slug":"`+slug+`"`)
-	step(t, breakGlass, "look at what is not for break glass", chromedp.Navigate(home+"/api/v1"+organization+"/scim-tokens"))
+	step(t, breakGlass, "read a resource that break-glass accounts cannot access", chromedp.Navigate(home+"/api/v1"+organization+"/scim-tokens"))
 	awaitText(t, breakGlass, home, "forbidden")
-	step(t, breakGlass, "look at the keys", chromedp.Navigate(home+"/account/keys"))
+	step(t, breakGlass, "open the passkeys page", chromedp.Navigate(home+"/account/keys"))
 	awaitText(t, breakGlass, home, "No passkeys to manage")
 }

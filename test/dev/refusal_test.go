@@ -41,7 +41,7 @@ func TestBrowser_explainsIdentityProviderError(t *testing.T) {
 			sendCallback(t, browser, url.Values{"error": {tt.code}, "error_description": {"<h1>Call +1 555 0100</h1>"}})
 			awaitText(t, browser, homeURL(us)+"/signin-oidc/", tt.text)
 			if _, text := currentPage(browser); strings.Contains(text, "555") {
-				t.Errorf("the page repeats the provider:\n%s", text)
+				t.Errorf("the page repeats the identity provider's error description:\n%s", text)
 			}
 			screenshot(t, browser, tt.code)
 			clickAndWait(t, browser, "try again", `form button.primary`)
@@ -61,7 +61,7 @@ func TestBrowser_restartsExpiredSignIn(t *testing.T) {
 	ada := demoUser(t, "ada@acme.example")
 	startSignIn(t, browser, us.LoginURL, ada.Email)
 	if n := deleteCookies(t, browser, us.LoginURL, "domicile_tx_"); n == 0 {
-		t.Fatal("the sign-in left no cookie to lose")
+		t.Fatal("the sign-in set no transaction cookie")
 	}
 	authenticate(t, browser, ada)
 	awaitText(t, browser, homeURL(us)+"/", "Ada Byron")
@@ -77,25 +77,25 @@ func TestBrowser_handlesReplayedCallback(t *testing.T) {
 	awaitText(t, browser, homeURL(us)+"/", "Ada Byron")
 	seen := callbacks()
 	if len(seen) != 1 {
-		t.Fatalf("the browser came to callbacks %q", seen)
+		t.Fatalf("the browser requested the callbacks %q, want exactly one", seen)
 	}
 
 	// The previous page belongs to the identity provider, which now has a session and redirects back with a new code.
 	step(t, browser, "go back", chromedp.NavigateBack())
 	awaitText(t, browser, homeURL(us)+"/", "Ada Byron")
-	step(t, browser, "the first callback again", chromedp.Navigate(seen[0]))
+	step(t, browser, "replay the first callback", chromedp.Navigate(seen[0]))
 	awaitText(t, browser, homeURL(us)+"/", "Ada Byron")
 
 	// A different browser has to authenticate.
 	other := newBrowser(t)
-	step(t, other, "the callback elsewhere", chromedp.Navigate(seen[0]))
+	step(t, other, "open the callback in another browser", chromedp.Navigate(seen[0]))
 	awaitText(t, other, laptop.IdP.Issuer, "Demo identity provider")
 }
 
 // deleteCookies deletes the cookies of a page whose names start with prefix, and returns how many it deleted.
 func deleteCookies(t *testing.T, browser context.Context, page, prefix string) (n int) {
 	t.Helper()
-	step(t, browser, "lose cookies", chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {
+	step(t, browser, "delete cookies", chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {
 		jar, err := cdp.Call(ctx, tab, network.GetCookies, network.GetCookiesParams{URLs: []string{page}})
 		if err != nil {
 			return err

@@ -58,7 +58,7 @@ func TestBrowser_wrongRegionRevealsNothing(t *testing.T) {
 	otherRegion := pageTextFor("emmy@nordwind.example")
 	screenshot(t, browser, "wrong-region")
 	if unknownUser, unknownDomain := pageTextFor("nobody@nordwind.example"), pageTextFor("emmy@nowhere.example"); unknownUser != otherRegion || unknownDomain != otherRegion {
-		t.Errorf("a person of the EU is told\n%s\nnobody of her organization\n%s\nan address of nowhere\n%s", otherRegion, unknownUser, unknownDomain)
+		t.Errorf("the pages differ; for a user in the EU region:\n%s\nfor an unknown user of the same organization:\n%s\nfor an unknown domain:\n%s", otherRegion, unknownUser, unknownDomain)
 	}
 	submitEmail(t, browser, "emmy@nordwind.example")
 	awaitText(t, browser, us.LoginURL+"/start", "Single sign-on is not set up for this address in this region")
@@ -113,7 +113,7 @@ func TestBrowser_startsAtOneNodeAndFinishesAtAnother(t *testing.T) {
 	awaitText(t, browser, homeURL(eu)+"/", "Otto Wilhelm")
 
 	if now := readCounter(t, first, starts); now != started+1 {
-		t.Errorf("%s began %v sign-ins, want 1", first.ID, now-started)
+		t.Errorf("%s started %v sign-ins, want 1", first.ID, now-started)
 	}
 	if now := readCounter(t, third, signins); now != finished+1 {
 		t.Errorf("%s finished %v sign-ins, want 1", third.ID, now-finished)
@@ -165,6 +165,6 @@ func leaderOf(t *testing.T, r dev.RegionManifest) dev.NodeManifest {
 			return n
 		}
 	}
-	t.Fatal("no node leads")
+	t.Fatal("the region has no leader")
 	return dev.NodeManifest{}
 }

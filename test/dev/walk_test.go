@@ -85,8 +85,8 @@ func recordConsoleErrors(t *testing.T, browser context.Context) func() []string 
 // signInByEmail signs a user in with an emailed code and opens the console.
 func signInByEmail(t *testing.T, browser context.Context, r dev.RegionManifest, email string) {
 	t.Helper()
-	step(t, browser, "open the entrance", chromedp.Navigate(r.LoginURL+"/local?return_to=/console"), chromedp.SetValue(inputEmail, email))
-	clickAndWait(t, browser, "ask for a code", `form[action$="/mail"] button`)
+	step(t, browser, "open the sign-in page", chromedp.Navigate(r.LoginURL+"/local?return_to=/console"), chromedp.SetValue(inputEmail, email))
+	clickAndWait(t, browser, "request a code", `form[action$="/mail"] button`)
 	step(t, browser, "type the code", chromedp.SetValue("#code", awaitEmail(t, email, emailCode)))
 	clickAndWait(t, browser, "type the code", "main form button")
 }
@@ -151,7 +151,7 @@ func checkMenuPages(t *testing.T, browser context.Context, role, home string, mi
 	t.Helper()
 	german := ui.New().LanguageFor("de", "")
 	consoleErrors := recordConsoleErrors(t, browser)
-	step(t, browser, "read German in the dark, on a phone", setLanguage("de"), emulateColorScheme("dark"), chromedp.EmulateViewport(390, 844))
+	step(t, browser, "emulate a German phone in dark mode", setLanguage("de"), emulateColorScheme("dark"), chromedp.EmulateViewport(390, 844))
 	start, err := chromedp.Run(browser, chromedp.Evaluate[pageInfo](pageInfoScript))
 	if err != nil {
 		t.Fatal(err)
@@ -175,15 +175,15 @@ func checkMenuPages(t *testing.T, browser context.Context, role, home string, mi
 			t.Errorf("%s: status %d, %d pixels wide, %d bytes in %v", label, got.Status, got.Width, got.Bytes, got.Loaded)
 		}
 		if slices.ContainsFunc(got.Loaded, func(address string) bool { return !strings.HasPrefix(address, home+"/") }) {
-			t.Errorf("%s asks another host: %v", label, got.Loaded)
+			t.Errorf("%s loads resources from another host: %v", label, got.Loaded)
 		}
 		for _, text := range got.Texts {
 			if german.Has(text) && german.Text(text) != text {
-				t.Errorf("%s says %q in English", label, text)
+				t.Errorf("%s has the untranslated text %q", label, text)
 			}
 		}
 		if messages := consoleErrors(); len(messages) > 0 {
-			t.Errorf("%s: the browser says %v", label, messages)
+			t.Errorf("%s: console errors: %v", label, messages)
 		}
 	}
 }

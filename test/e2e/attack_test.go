@@ -71,7 +71,7 @@ func TestAttack20_callbackOnTwoNodesAtOnce(t *testing.T) {
 		}
 		callback, err := url.Parse(resp.Header.Get("Location"))
 		if err != nil || callback.Query().Get("code") == "" {
-			t.Fatalf("the provider sends the browser to %s, %v", callback, err)
+			t.Fatalf("the identity provider redirected to %s, %v", callback, err)
 		}
 		cookies := f.cookiesOf(t, browser, "domicile_tx_")
 		responses := make([]*http.Response, 8)
@@ -87,7 +87,7 @@ func TestAttack20_callbackOnTwoNodesAtOnce(t *testing.T) {
 			case strings.Contains(strings.Join(resp.Header.Values("Set-Cookie"), "\n"), "domicile_session="):
 				succeeded++
 			case resp.StatusCode != http.StatusSeeOther && resp.StatusCode != http.StatusBadRequest: // a replay restarts the sign-in or shows an error
-				t.Errorf("a replay is answered %d with %q", resp.StatusCode, resp.Header.Values("Set-Cookie"))
+				t.Errorf("a replay got status %d with cookies %q", resp.StatusCode, resp.Header.Values("Set-Cookie"))
 			}
 		}
 		if succeeded != 1 {
@@ -132,9 +132,9 @@ func TestAttack36_deactivationUnderLoad(t *testing.T) {
 				case resp.StatusCode == http.StatusUnauthorized:
 					rejected.Add(1)
 				case resp.StatusCode != http.StatusOK:
-					t.Errorf("%s answers %d", node.Name, resp.StatusCode)
+					t.Errorf("%s returned status %d", node.Name, resp.StatusCode)
 				case deactivated != 0 && start-deactivated > maxDelay.Nanoseconds():
-					t.Errorf("%s lets a session in %s after the deactivation", node.Name, time.Duration(start-deactivated))
+					t.Errorf("%s accepted the session %s after the deactivation", node.Name, time.Duration(start-deactivated))
 				default:
 					served.Add(1)
 					for before := last.Load(); start > before && !last.CompareAndSwap(before, start); before = last.Load() {
@@ -145,16 +145,16 @@ func TestAttack36_deactivationUnderLoad(t *testing.T) {
 	}
 	eventually(t, "all clients are served", func() bool { return served.Load() > 1000 })
 	if rejected.Load() != 0 {
-		t.Errorf("%d requests were refused before the deactivation", rejected.Load())
+		t.Errorf("%d requests were rejected before the deactivation", rejected.Load())
 	}
 	f.setActive(t, r.Nodes[1], id, false)
 	acknowledged.Store(time.Now().UnixNano())
-	eventually(t, "the bound is over, and requests are refused", func() bool {
+	eventually(t, "the maximum delay has passed and requests are rejected", func() bool {
 		return time.Since(time.Unix(0, acknowledged.Load())) > 2*maxDelay && rejected.Load() > 1000
 	})
 	stop.Store(true)
 	clients.Wait()
-	t.Logf("%d served, %d refused; the last that was served began %s after the answer to SCIM",
+	t.Logf("%d served, %d rejected; the last served request started %s after the SCIM response",
 		served.Load(), rejected.Load(), time.Duration(last.Load()-acknowledged.Load()))
 }
 
@@ -188,7 +188,7 @@ func TestAttack37_pausedNode(t *testing.T) {
 	paused, others := followers[0], []*region.Node{leader, followers[1]}
 	for _, browser := range []*oidctest.Browser{deactivatedBrowser, activeBrowser} {
 		if status, _ := f.getSession(t, browser, paused); status != http.StatusOK {
-			t.Fatalf("%s answers %d at first", paused.Name, status)
+			t.Fatalf("%s returned status %d before it was paused", paused.Name, status)
 		}
 	}
 	signal(syscall.SIGSTOP, paused)
@@ -212,23 +212,23 @@ func TestAttack37_pausedNode(t *testing.T) {
 			}
 		case http.StatusOK:
 			if late {
-				t.Fatalf("cut off for %s, and a session is let in", time.Since(resumed))
+				t.Fatalf("the node accepted a session after being isolated for %s", time.Since(resumed))
 			}
 		default:
-			t.Fatalf("%d to somebody who is signed in", activeResp.StatusCode)
+			t.Fatalf("got status %d for a user who is signed in", activeResp.StatusCode)
 		}
 		if late && deactivatedStatus != http.StatusServiceUnavailable {
-			t.Fatalf("%d to somebody who was deactivated %s ago", deactivatedStatus, time.Since(resumed))
+			t.Fatalf("got status %d for a user who was deactivated %s ago", deactivatedStatus, time.Since(resumed))
 		}
 		time.Sleep(20 * time.Millisecond)
 	}
 	signal(syscall.SIGCONT, others...)
 	for _, node := range r.Nodes {
-		eventually(t, node.Name+" answers again", func() bool {
+		eventually(t, node.Name+" responds again", func() bool {
 			status, _ := f.getSession(t, activeBrowser, node)
 			return status == http.StatusOK
 		})
-		eventually(t, node.Name+" refuses who was deactivated", func() bool {
+		eventually(t, node.Name+" rejects the deactivated user", func() bool {
 			status, _ := f.getSession(t, deactivatedBrowser, node)
 			return status == http.StatusUnauthorized
 		})

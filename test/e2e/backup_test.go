@@ -31,7 +31,7 @@ func awaitDigest(t *testing.T, r *region.Region) (seq uint64, digest string) {
 		Seq    uint64 `json:"seq"`
 		Digest string `json:"digest"`
 	}
-	eventually(t, "all nodes have one digest", func() bool {
+	eventually(t, "all nodes have the same digest", func() bool {
 		bodies = nil
 		for _, node := range r.Nodes {
 			bodies = append(bodies, fetch(t.Context(), t, r, node.Ops+"/digest"))
@@ -49,7 +49,7 @@ func awaitDigest(t *testing.T, r *region.Region) (seq uint64, digest string) {
 func awaitStableDigest(t *testing.T, r *region.Region) (seq uint64, text string) {
 	t.Helper()
 	since := time.Now()
-	eventually(t, "the region is at rest", func() bool {
+	eventually(t, "the region is idle", func() bool {
 		now, changed := awaitDigest(t, r)
 		if now != seq || changed != text {
 			seq, text, since = now, changed, time.Now()
@@ -94,7 +94,7 @@ func TestBackup_runsOnSchedule(t *testing.T) {
 		}
 		return found
 	}
-	eventually(t, "the first backup is there", func() bool { return len(backups()) == 1 })
+	eventually(t, "the first backup exists", func() bool { return len(backups()) == 1 })
 	if err := region.Run(t.Context(), binary, "backup", "verify", backups()[0], "--keyring", r.PKI("keyring.json")); err != nil {
 		t.Error(err)
 	}
@@ -105,16 +105,16 @@ func TestBackup_runsOnSchedule(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the leader has proven it", func() bool { return hasVerified(leader) })
+	eventually(t, "the leader has verified the backup", func() bool { return hasVerified(leader) })
 	if err := runCLI(t, r, leader, "member", "transfer"); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the next leader has proven it, too", func() bool {
+	eventually(t, "the new leader has verified the backup", func() bool {
 		next, err := r.Leader(t.Context())
 		return err == nil && next != leader && hasVerified(next)
 	})
 	if found := backups(); len(found) != 1 {
-		t.Errorf("backups of one hour: %q", found)
+		t.Errorf("got backups %q within one hour, want exactly one", found)
 	}
 }
 
@@ -143,7 +143,7 @@ func TestBackup_restoresLostRegion(t *testing.T) {
 	}
 	for _, canary := range []string{"canary", "Canary", "acme", f.org.Token, clientSecret} {
 		if strings.Contains(string(raw), canary) {
-			t.Errorf("the backup holds %q", canary)
+			t.Errorf("the backup contains %q", canary)
 		}
 	}
 
@@ -151,7 +151,7 @@ func TestBackup_restoresLostRegion(t *testing.T) {
 	wantRestoreError := func(want string) {
 		t.Helper()
 		if err := region.Run(t.Context(), binary, restore...); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("restore answered %v, want %q", err, want)
+			t.Errorf("restore returned %v, want %q", err, want)
 		}
 	}
 	wantRestoreError("is not empty")
@@ -182,7 +182,7 @@ func TestBackup_restoresLostRegion(t *testing.T) {
 	if err := r.Launch(t.Context(), r.Nodes[0]); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "all have a vote again", func() bool { return countVoters(t, r, r.Nodes[0]) == 3 })
+	eventually(t, "all nodes are voters again", func() bool { return countVoters(t, r, r.Nodes[0]) == 3 })
 
 	if gotSeq, after := awaitDigest(t, r); after != before || gotSeq != seq {
 		t.Errorf("digest %s at seq %d after the restore, want %s at %d", after, gotSeq, before, seq)
@@ -190,11 +190,11 @@ func TestBackup_restoresLostRegion(t *testing.T) {
 	for _, node := range r.Nodes {
 		for _, id := range ids {
 			if status, _ := f.scim(t, node, http.MethodGet, "/Users/"+id, nil); status != http.StatusOK {
-				t.Errorf("%s answers %d about %s", node.Name, status, id)
+				t.Errorf("%s returned status %d for user %s", node.Name, status, id)
 			}
 		}
 		if status, _ := f.getSession(t, browser, node); status != http.StatusOK {
-			t.Errorf("%s answers %d to a session from before", node.Name, status)
+			t.Errorf("%s returned status %d for a session from before the restore", node.Name, status)
 		}
 	}
 	// Like any three-node region, it tolerates the loss of one node, even the one that was restored.
@@ -204,7 +204,7 @@ func TestBackup_restoresLostRegion(t *testing.T) {
 	f.provision(t, r.Nodes[1], newIdPUser("after", "After"))
 	f.setActive(t, r.Nodes[2], ids[len(ids)-1], false)
 	if status, _ := f.getSession(t, browser, r.Nodes[1]); status != http.StatusUnauthorized {
-		t.Errorf("a deactivated person's session answers %d", status)
+		t.Errorf("got status %d for the session of a deactivated user", status)
 	}
 }
 
@@ -221,7 +221,7 @@ func TestMembers_transferRemoveAndRejoin(t *testing.T) {
 		if err := runCLI(t, r, node, "member", "transfer"); err != nil {
 			t.Fatal(err)
 		}
-		eventually(t, "another node leads", func() bool {
+		eventually(t, "another node is the leader", func() bool {
 			leader, err := r.Leader(t.Context())
 			return err == nil && leader != before
 		})
@@ -234,7 +234,7 @@ func TestMembers_transferRemoveAndRejoin(t *testing.T) {
 	if n := len(listMembers(t, r, r.Nodes[1])); n != 2 {
 		t.Errorf("%d members are left", n)
 	}
-	eventually(t, "the removed node says that it is not ready", func() bool { return !removed.Ready(t.Context()) })
+	eventually(t, "the removed node is not ready", func() bool { return !removed.Ready(t.Context()) })
 	if err := r.Nodes[1].Kill(); err != nil {
 		t.Fatal(err)
 	}
@@ -256,9 +256,9 @@ func TestMembers_transferRemoveAndRejoin(t *testing.T) {
 	if err := r.Launch(t.Context(), removed); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "it has a vote again", func() bool { return countVoters(t, r, r.Nodes[1]) == 3 })
+	eventually(t, "the node is a voter again", func() bool { return countVoters(t, r, r.Nodes[1]) == 3 })
 	if status, _ := f.scim(t, removed, http.MethodGet, "/Users", nil); status != http.StatusOK {
-		t.Errorf("%s answers %d", removed.Name, status)
+		t.Errorf("%s returned status %d", removed.Name, status)
 	}
 }
 
@@ -294,6 +294,6 @@ func TestBackup_verifiesOffline(t *testing.T) {
 		t.Error(err)
 	}
 	if err := verify(raw[:len(raw)-10]); err == nil {
-		t.Error("half a backup verifies")
+		t.Error("a truncated backup passed verification")
 	}
 }

@@ -123,7 +123,7 @@ func TestDisaster_restoresFromBucketAsDocumented(t *testing.T) {
 	r.must(r.RestoreAsDocumented(t.Context(), "../../docs/backup.md"))
 	for _, node := range r.Nodes {
 		if status, _ := f.scim(t, node, http.MethodGet, "/Users/"+ada, nil); status != http.StatusOK {
-			t.Errorf("%s responds %d about a user from before", node.Name, status)
+			t.Errorf("%s returned status %d for a user from before the restore", node.Name, status)
 		}
 	}
 	r.must(runCLI(t, r.Region, r.Nodes[1], "backup", "now"))

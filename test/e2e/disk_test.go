@@ -54,11 +54,11 @@ func TestDisk_failedSyncStopsNode(t *testing.T) {
 	exit, err := leader.Wait(20 * time.Second)
 	writers.Wait()
 	if failed, ok := errors.AsType[*exec.ExitError](exit); err != nil || !ok || failed.ExitCode() != cluster.ExitStalled {
-		t.Fatalf("the node ended with %v, %v; want exit status %d", exit, err, cluster.ExitStalled)
+		t.Fatalf("the node exited with %v, %v; want exit status %d", exit, err, cluster.ExitStalled)
 	}
 	log, err := os.ReadFile(leader.Log())
 	if err != nil || !strings.Contains(string(log), "the disk failed a write") {
-		t.Errorf("the log does not say why the node ended (%v)", err)
+		t.Errorf("the log does not explain why the node exited (%v)", err)
 	}
 	if err := r.Launch(t.Context(), leader); err != nil {
 		t.Fatal(err)
@@ -69,7 +69,7 @@ func TestDisk_failedSyncStopsNode(t *testing.T) {
 	for _, node := range r.Nodes {
 		for _, id := range ids {
 			if status, _ := f.scim(t, node, http.MethodGet, "/Users/"+id, nil); status != http.StatusOK {
-				t.Errorf("%s answers %d about %s, which was acknowledged", node.Name, status, id)
+				t.Errorf("%s returned status %d for user %s, whose creation was acknowledged", node.Name, status, id)
 			}
 		}
 	}
@@ -104,7 +104,7 @@ func TestRestore_fromTheLastDisk(t *testing.T) {
 	wantRestoreError := func(want string, args ...string) {
 		t.Helper()
 		if err := region.Run(t.Context(), binary, append(restore, args...)...); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("restore answered %v, want %q", err, want)
+			t.Errorf("restore returned %v, want %q", err, want)
 		}
 	}
 	wantRestoreError("address already in use", "--yes")
@@ -136,17 +136,17 @@ func TestRestore_fromTheLastDisk(t *testing.T) {
 	if err := r.Launch(t.Context(), r.Nodes[0], r.Nodes[2]); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "all have a vote again", func() bool { return countVoters(t, r, survivor) == 3 })
+	eventually(t, "all nodes are voters again", func() bool { return countVoters(t, r, survivor) == 3 })
 	if err := survivor.Kill(); err != nil { // the other nodes must have all the data by now
 		t.Fatal(err)
 	}
 	ids = append(ids, f.provision(t, r.Nodes[0], newIdPUser("after", "After")))
 	for _, id := range ids {
 		if status, _ := f.scim(t, r.Nodes[2], http.MethodGet, "/Users/"+id, nil); status != http.StatusOK {
-			t.Errorf("%s answers %d about %s", r.Nodes[2].Name, status, id)
+			t.Errorf("%s returned status %d for user %s", r.Nodes[2].Name, status, id)
 		}
 	}
 	if status, _ := f.getSession(t, browser, r.Nodes[2]); status != http.StatusOK {
-		t.Errorf("a session from before answers %d", status)
+		t.Errorf("got status %d for a session from before the restore", status)
 	}
 }

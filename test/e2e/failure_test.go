@@ -28,7 +28,7 @@ func TestWrites_surviveLeaderFailureAndRestart(t *testing.T) {
 				continue
 			}
 			if status, _ := f.scim(t, reader, http.MethodGet, "/Users/"+ids[len(ids)-1], nil); status != http.StatusOK {
-				t.Errorf("%s answers %d to what %s acknowledged", reader.Name, status, node.Name)
+				t.Errorf("%s returned status %d for a write that %s acknowledged", reader.Name, status, node.Name)
 			}
 		}
 	}
@@ -60,7 +60,7 @@ func TestWrites_surviveLeaderFailureAndRestart(t *testing.T) {
 	for _, id := range ids {
 		for _, node := range r.Nodes {
 			if status, _ := f.scim(t, node, http.MethodGet, "/Users/"+id, nil); status != http.StatusOK {
-				t.Errorf("%s answers %d about %s after the restart", node.Name, status, id)
+				t.Errorf("%s returned status %d for user %s after the restart", node.Name, status, id)
 			}
 		}
 	}
@@ -78,7 +78,7 @@ func TestSIGTERM_failsNoRequest(t *testing.T) {
 	}
 	for _, node := range r.Nodes {
 		if err := node.Stop(); err != nil {
-			t.Errorf("%s did not stop in order: %v", node.Name, err)
+			t.Errorf("%s did not shut down cleanly: %v", node.Name, err)
 		}
 		if err := r.Launch(ctx, node); err != nil {
 			t.Fatal(err)
@@ -103,7 +103,7 @@ func createUsersUntilDone(ctx context.Context, t *testing.T, f *fixture, i int) 
 		}
 		status, raw, err := region.Call(context.WithoutCancel(ctx), client, http.MethodPost, f.org.SCIM(node)+"/Users", f.org.Token, "application/scim+json", body)
 		if err != nil || status != http.StatusCreated {
-			t.Errorf("create at %s: status %d, error %v, answer %.200s", node.Name, status, err, raw)
+			t.Errorf("create at %s: status %d, error %v, body %.200s", node.Name, status, err, raw)
 			return
 		}
 		time.Sleep(2 * time.Millisecond)
@@ -153,7 +153,7 @@ func TestForeignNodes_areRejected(t *testing.T) {
 			t.Error("a node of another cluster became ready")
 		}
 		if found := grep(t, node.Dir(), "acme"); len(found) > 0 {
-			t.Errorf("a byte of the region's data reached an outsider: %v", found)
+			t.Errorf("the region's data reached a foreign node: %v", found)
 		}
 	})
 }
@@ -164,14 +164,14 @@ func wantStartFailure(t *testing.T, node *region.Node, want string) {
 		t.Fatal(err)
 	}
 	if exit, err := node.Wait(20 * time.Second); err != nil || exit == nil {
-		t.Fatalf("the node ended with %v, %v; want a refusal", exit, err)
+		t.Fatalf("the node exited with %v, %v; want a failure", exit, err)
 	}
 	raw, err := os.ReadFile(node.Log())
 	if err != nil {
 		t.Fatal(err)
 	}
 	if !strings.Contains(string(raw), want) {
-		t.Errorf("the refusal does not name %q: %s", want, raw)
+		t.Errorf("the log does not contain %q: %s", want, raw)
 	}
 }
 

@@ -42,7 +42,7 @@ func newMailbox(t *testing.T) *mailbox {
 func (m *mailbox) await(t *testing.T, to string, pattern *regexp.Regexp) string {
 	t.Helper()
 	found := ""
-	eventually(t, "a letter to "+to, func() bool {
+	eventually(t, "an email to "+to, func() bool {
 		for _, email := range m.Messages() {
 			if match := pattern.FindStringSubmatch(email.Body); match != nil && strings.Join(email.To, " ") == to {
 				found = match[1]
@@ -113,7 +113,7 @@ func (c *secretCollector) signInAndRecord(t *testing.T, p oidctest.User, finish 
 		codes += strings.Count(address, "code=")
 	}
 	if codes == 0 {
-		t.Fatalf("no code on the way %v", trail)
+		t.Fatalf("no authorization code in the visited URLs %v", trail)
 	}
 	c.recordCookies(t, browser)
 	return browser
@@ -192,12 +192,12 @@ func (c *secretCollector) signInToApplication(t *testing.T, browser *oidctest.Br
 	}.Encode(), nil)
 	continueLink := regexp.MustCompile(`href="([^"]+)">Continue as `).FindStringSubmatch(text)
 	if continueLink == nil {
-		t.Fatalf("nobody is asked who goes on:\n%s", text)
+		t.Fatalf("the page does not offer to continue as the current user:\n%s", text)
 	}
 	resp, text := c.requestPage(t, browser, continueLink[1], nil)
 	redirect, err := url.Parse(resp.Header.Get("Location"))
 	if err != nil || redirect.Query().Get("code") == "" {
-		t.Fatalf("the application gets no code: %d to %s\n%s", resp.StatusCode, redirect, text)
+		t.Fatalf("the application received no code: status %d, redirect to %s\n%s", resp.StatusCode, redirect, text)
 	}
 	c.recordQuery(redirect.String())
 	c.record("login hint", "hint-canary")
@@ -232,7 +232,7 @@ func (c *secretCollector) signOut(t *testing.T, browser *oidctest.Browser) {
 	resp, _ := c.requestPage(t, browser, "/logout", url.Values{})
 	redirect, err := url.Parse(resp.Header.Get("Location"))
 	if err != nil || strings.Count(redirect.Query().Get("id_token_hint"), ".") != 2 {
-		t.Fatalf("signed out to %s, %v", redirect, err)
+		t.Fatalf("sign-out redirected to %s, %v", redirect, err)
 	}
 	c.recordQuery(redirect.String())
 	c.record("provider's ID token's claims", strings.Split(redirect.Query().Get("id_token_hint"), ".")[1])
@@ -257,7 +257,7 @@ func (c *secretCollector) enrollPasskeys(t *testing.T) {
 	}
 	for address, loginPath := range map[string]string{root: "/login/local", glass: "/login/emergency"} {
 		link := c.inbox.await(t, address, enrollmentLink)
-		c.record("set-up link", strings.TrimPrefix(link, "/login/setup/"))
+		c.record("enrollment link", strings.TrimPrefix(link, "/login/setup/"))
 		key := &localtest.Authenticator{Origin: c.loginOrigin(), Domain: "localhost"}
 		browser := oidctest.NewBrowser(nil)
 		credential := c.runAuthenticator(t, c.fetchPasskeyOptions(t, browser, link), key.Create)
@@ -288,8 +288,8 @@ func (c *secretCollector) signInLocally(t *testing.T, browser *oidctest.Browser,
 	}
 	c.requestPage(t, browser, loginPath+"/recovery", url.Values{"email": {address}, "recovery": {recovery}})
 	code := c.inbox.await(t, address, emailCode)
-	c.record("mailed code", code)
-	c.record("mailed code, as typed", strings.ReplaceAll(code, " ", ""))
+	c.record("emailed code", code)
+	c.record("emailed code without spaces", strings.ReplaceAll(code, " ", ""))
 	resp, _ := c.requestPage(t, browser, loginPath+"/code", url.Values{"code": {code}})
 	return resp
 }
@@ -300,7 +300,7 @@ func (c *secretCollector) fetchPasskeyOptions(t *testing.T, browser *oidctest.Br
 	resp, page := c.requestPage(t, browser, path, nil)
 	found := optionsPattern.FindStringSubmatch(page)
 	if found == nil {
-		t.Fatalf("%s asks for no passkey: %d\n%s", path, resp.StatusCode, page)
+		t.Fatalf("%s has no passkey options: status %d\n%s", path, resp.StatusCode, page)
 	}
 	return []byte(html.UnescapeString(found[1]))
 }

@@ -106,7 +106,7 @@ func TestRotateAuthority_checksTheRunningNodes(t *testing.T) {
 	}
 	renew(f.Nodes[0])
 	renew(f.Nodes[1])
-	eventually(t, "the node that was left out is named", func() bool {
+	eventually(t, "the error names the node that was not renewed", func() bool {
 		err := finish()
 		if err == nil {
 			t.Fatal("the old CA was dropped while us-3 needs it")
@@ -218,7 +218,7 @@ func TestRotateKeyring_withoutARestart(t *testing.T) {
 
 	mustSucceed(t, rotate("--reseal"))
 	mustSucceed(t, rotate("--reseal"))
-	waitForKey(old, "nothing is left under the old key", func(key api.SealingKey) bool { return key.Unused })
+	waitForKey(old, "nothing is encrypted with the old key", func(key api.SealingKey) bool { return key.Unused })
 	mustSucceed(t, rotate("--remove", old))
 	reload(f.Nodes...)
 	waitForKey(old, "no node has the old key", func(key api.SealingKey) bool { return len(key.Loaded) == 0 })

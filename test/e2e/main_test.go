@@ -120,11 +120,11 @@ func (f *fixture) signIn(t *testing.T, start, finish *region.Node, p oidctest.Us
 	browser := oidctest.NewBrowser(rerouteTransport{from: hostOf(f.Nodes[0]), to: hostOf(finish), pathPrefix: "/signin-oidc/"})
 	resp, trail, err := browser.SignIn(t.Context(), start.URL+"/login", p.Email, p.Password)
 	if err != nil {
-		t.Fatalf("sign in %s: %v; went %s", p.Email, err, strings.Join(trail, " → "))
+		t.Fatalf("sign in %s: %v; visited %s", p.Email, err, strings.Join(trail, " → "))
 	}
 	if last := trail[len(trail)-1]; !strings.Contains(last, "/signin-oidc/") && !strings.HasSuffix(last, "/") {
 		body, _ := io.ReadAll(resp.Body)
-		t.Fatalf("the sign-in of %s is stuck; went %s\n%s", p.Email, strings.Join(trail, " → "), body)
+		t.Fatalf("the sign-in of %s did not finish; visited %s\n%s", p.Email, strings.Join(trail, " → "), body)
 	}
 	return browser, resp
 }
@@ -168,7 +168,7 @@ func eventually(t *testing.T, what string, ok func() bool) {
 	deadline := time.Now().Add(20 * time.Second)
 	for !ok() {
 		if time.Now().After(deadline) {
-			t.Fatalf("not in 20 s: %s", what)
+			t.Fatalf("timed out after 20 s waiting until: %s", what)
 		}
 		time.Sleep(10 * time.Millisecond)
 	}

@@ -53,7 +53,7 @@ func (f *fixture) signInAt(t *testing.T, node *region.Node, p oidctest.User) []*
 	browser := oidctest.NewBrowser(rerouteTransport{from: hostOf(f.Nodes[0]), to: hostOf(node), pathPrefix: "/"})
 	resp, trail, err := browser.SignIn(t.Context(), node.URL+"/login", p.Email, p.Password)
 	if err != nil || resp.StatusCode != http.StatusOK {
-		t.Fatalf("sign in %s: %v, %v; went %s", p.Email, resp, err, strings.Join(trail, " → "))
+		t.Fatalf("sign in %s: %v, %v; visited %s", p.Email, resp, err, strings.Join(trail, " → "))
 	}
 	return f.cookiesOf(t, browser, "domicile_session")
 }
@@ -79,7 +79,7 @@ func (p *partition) run(t *testing.T, leaverID string, newcomer oidctest.User) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Logf("the others have changed everything %s after the cut", time.Since(since))
+	t.Logf("the other nodes finished their changes %s after the partition began", time.Since(since))
 	var group sync.WaitGroup
 	for _, q := range p.probes(leaverID, fresh, created.Token) {
 		group.Go(func() { p.repeatProbe(t, q, since) })
@@ -91,7 +91,7 @@ func (p *partition) run(t *testing.T, leaverID string, newcomer oidctest.User) {
 		p.awaitSessionStatus(t, node, p.activeSession, http.StatusOK)
 		p.awaitSessionStatus(t, node, fresh, http.StatusOK)
 		p.awaitSessionStatus(t, node, p.endedSession, http.StatusUnauthorized)
-		eventually(t, node.Name+" knows the token", func() bool {
+		eventually(t, node.Name+" accepts the new token", func() bool {
 			status, _, err := region.Call(t.Context(), p.Client, http.MethodGet, p.org.SCIM(node)+"/Users/"+leaverID, created.Token, "", nil)
 			return err == nil && status == http.StatusOK
 		})
@@ -101,7 +101,7 @@ func (p *partition) run(t *testing.T, leaverID string, newcomer oidctest.User) {
 // awaitSessionStatus waits until a node responds to a session request with the wanted status.
 func (p *partition) awaitSessionStatus(t *testing.T, node *region.Node, cookies []*http.Cookie, want int) {
 	t.Helper()
-	eventually(t, node.Name+" knows who is signed in", func() bool {
+	eventually(t, node.Name+" returns the expected session status", func() bool {
 		resp := p.getWithCookies(t, node, "/api/v1/session", cookies)
 		return resp != nil && resp.StatusCode == want
 	})
@@ -124,17 +124,17 @@ func (p *partition) probes(leaverID string, fresh []*http.Cookie, newToken strin
 	return []probe{
 		{name: "session", path: session, local: true, cookies: p.activeSession},
 		{name: "session that has ended", path: session, local: true, cookies: p.endedSession},
-		{name: "session that the node never heard of", path: session, cookies: fresh},
+		{name: "new session", path: session, cookies: fresh},
 		{name: "own sessions", path: sessions, cookies: p.activeSession},
 		{name: "own sessions, to end them", method: http.MethodDelete, path: sessions, cookies: p.activeSession},
 		{name: "front page", path: "/", local: true, cookies: p.activeSession},
 		{name: "proxy", path: verify, local: true, cookies: p.activeSession},
 		{name: "proxy, session that has ended", path: verify, local: true, cookies: p.endedSession},
-		{name: "proxy, session that the node never heard of", path: verify, cookies: fresh},
+		{name: "proxy, new session", path: verify, cookies: fresh},
 		{name: "SCIM read", path: scim + "/Users/" + leaverID, token: p.org.Token},
 		{name: "SCIM list", path: scim + "/Users", token: p.org.Token},
 		{name: "SCIM write", method: http.MethodPatch, path: scim + "/Users/" + leaverID, token: p.org.Token, body: patch},
-		{name: "SCIM read with a token that the node never heard of", path: scim + "/Users", token: newToken},
+		{name: "SCIM read with a new token", path: scim + "/Users", token: newToken},
 		{name: "operator's read", path: "/api/v1/organizations/" + p.org.ID, token: p.Operator},
 		{name: "operator's write", method: http.MethodDelete, path: "/api/v1/organizations/" + p.org.ID + "/scim-tokens/none", token: p.Operator},
 	}
@@ -162,7 +162,7 @@ func (p *partition) repeatProbe(t *testing.T, q probe, since time.Time) {
 		case resp.StatusCode == http.StatusOK && q.local && after <= cutoff:
 			served, last = served+1, after
 		default:
-			t.Errorf("%s: %d, asked %s after the cut", q.name, resp.StatusCode, after)
+			t.Errorf("%s: status %d for a request sent %s after the partition began", q.name, resp.StatusCode, after)
 			return
 		}
 		if after > cutoff {
@@ -171,7 +171,7 @@ func (p *partition) repeatProbe(t *testing.T, q probe, since time.Time) {
 		time.Sleep(20 * time.Millisecond)
 	}
 	if q.local {
-		t.Logf("%s: let in %d times, the last was asked %s after the cut", q.name, served, last)
+		t.Logf("%s: served %d times, most recently %s after the partition began", q.name, served, last)
 	}
 }
 

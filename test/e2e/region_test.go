@@ -44,7 +44,7 @@ func TestRestore_startsInQuietMode(t *testing.T) {
 		return status
 	}
 	if before := quiet(); before.Since != nil || before.Mails != 1 {
-		t.Fatalf("the region that was founded is quiet, or has no mail to send: %+v", before)
+		t.Fatalf("the new region is in quiet mode, or has no pending email: %+v", before)
 	}
 	file := filepath.Join(t.TempDir(), "us.backup")
 	if err := runCLI(t, r, node, "backup", "create", "--out", file); err != nil {
@@ -74,10 +74,10 @@ func TestRestore_startsInQuietMode(t *testing.T) {
 		}
 		time.Sleep(3 * time.Second) // outside quiet mode, the email would be sent within a second
 		if found := quiet(); found.Since == nil || found.Mails != 1 || len(sink.Messages()) != 0 {
-			t.Fatalf("the restored region is not quiet: %+v, %d letters", found, len(sink.Messages()))
+			t.Fatalf("the restored region is not in quiet mode: %+v, %d emails sent", found, len(sink.Messages()))
 		}
 		if !strings.Contains(fetch(t.Context(), t, r, node.Ops+"/metrics"), "domicile_cluster_quiet 1") {
-			t.Error("no metric says that the region is quiet")
+			t.Error("the metrics do not report quiet mode")
 		}
 		if err := node.Stop(); err != nil {
 			t.Fatal(err)
@@ -89,7 +89,7 @@ func TestRestore_startsInQuietMode(t *testing.T) {
 	if err := runCLI(t, r, node, "quiet", "end", "--yes"); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the real region mails", func() bool { return len(sink.Messages()) == 1 })
+	eventually(t, "the pending email is sent", func() bool { return len(sink.Messages()) == 1 })
 	if after := quiet(); after.Since != nil {
 		t.Errorf("the region is still quiet: %+v", after)
 	}

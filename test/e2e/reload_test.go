@@ -31,7 +31,7 @@ func TestSIGHUP_reloadsConfiguration(t *testing.T) {
 			break
 		}
 		if time.Now().After(deadline) {
-			t.Fatalf("the log does not say %s:\n%s", want, log)
+			t.Fatalf("the log does not contain %s:\n%s", want, log)
 		}
 	}
 	r.Operator = "the-next-token"

@@ -91,14 +91,14 @@ func (c *secretCollector) checkNoLeaks(t *testing.T) {
 		for what, canary := range c.canaries {
 			if i := strings.Index(text, canary); i >= 0 {
 				line := text[strings.LastIndexByte(text[:i], '\n')+1:]
-				t.Errorf("%s holds the %s: %.400q", source, what, line)
+				t.Errorf("%s contains the %s: %.400q", source, what, line)
 			}
 		}
 	}
 	if !logged {
-		t.Error("no request was logged at all: the search above proves nothing")
+		t.Error("no requests were logged, so the search proves nothing")
 	}
-	t.Logf("%d canaries, %d places", len(c.canaries), len(contents))
+	t.Logf("searched for %d canaries in %d sources", len(c.canaries), len(contents))
 }
 
 // addFiles adds the files under dir to contents, keyed by path.

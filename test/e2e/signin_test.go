@@ -25,36 +25,36 @@ func TestSignIn_acrossNodes(t *testing.T) {
 		t.Fatalf("the sign-in ended with status %d", resp.StatusCode)
 	}
 	for _, node := range r.Nodes {
-		eventually(t, "session is known at "+node.Name, func() bool {
+		eventually(t, "the session is accepted at "+node.Name, func() bool {
 			status, _ := f.getSession(t, browser, node)
 			return status == http.StatusOK
 		})
 		_, session := f.getSession(t, browser, node)
 		if org, _ := session["organization"].(map[string]any); org["slug"] != "acme" {
-			t.Errorf("%s says %v", node.Name, session)
+			t.Errorf("%s returned %v", node.Name, session)
 		}
 	}
 
 	f.setActive(t, r.Nodes[2], id, false)
 	for _, node := range r.Nodes {
-		eventually(t, "session is refused at "+node.Name, func() bool {
+		eventually(t, "the session is rejected at "+node.Name, func() bool {
 			status, _ := f.getSession(t, browser, node)
 			return status == http.StatusUnauthorized
 		})
 	}
 	if _, resp := f.signIn(t, r.Nodes[0], r.Nodes[1], ada); resp.StatusCode == http.StatusOK {
-		t.Error("a deactivated person signed in")
+		t.Error("a deactivated user signed in")
 	}
 	f.setActive(t, r.Nodes[0], id, true)
 	if status, _ := f.getSession(t, browser, r.Nodes[0]); status != http.StatusUnauthorized {
 		t.Errorf("reactivation brought an ended session back: status %d", status)
 	}
 	if _, resp := f.signIn(t, r.Nodes[1], r.Nodes[0], ada); resp.StatusCode != http.StatusOK {
-		t.Errorf("a reactivated person is turned away with status %d", resp.StatusCode)
+		t.Errorf("a reactivated user was refused with status %d", resp.StatusCode)
 	}
 	_, resp = f.signIn(t, r.Nodes[0], r.Nodes[1], mallory)
 	if resp.StatusCode != http.StatusForbidden {
-		t.Errorf("a person who was never provisioned got status %d", resp.StatusCode)
+		t.Errorf("a user who was never provisioned got status %d", resp.StatusCode)
 	}
 	page, err := io.ReadAll(resp.Body)
 	if err != nil {
@@ -62,9 +62,9 @@ func TestSignIn_acrossNodes(t *testing.T) {
 	}
 	match := referencePattern.FindSubmatch(page)
 	if match == nil {
-		t.Fatalf("no reference on\n%s", page)
+		t.Fatalf("the page has no reference code:\n%s", page)
 	}
-	eventually(t, "the reference is in the log of sign-ins", func() bool {
+	eventually(t, "the reference is in the sign-in log", func() bool {
 		rows := f.listSignIns(t, r.Nodes[2], "reference="+string(match[1]))
 		return len(rows) == 1 && rows[0]["reason"] == "not_provisioned" && rows[0]["address"] != ""
 	})
@@ -114,7 +114,7 @@ func TestSignIn_logsFailedBreakGlassAttempt(t *testing.T) {
 			t.Fatalf("%s: status %d", email, resp.StatusCode)
 		}
 	}
-	eventually(t, "the wrong code is in the log of sign-ins", func() bool {
+	eventually(t, "the failed attempt is in the sign-in log", func() bool {
 		rows := f.listSignIns(t, r.Nodes[0], "")
 		return len(rows) == 1 && rows[0]["way"] == "break_glass" && rows[0]["reason"] == "recovery_wrong" && rows[0]["email"] == "glass@acme.example"
 	})
@@ -133,7 +133,7 @@ func TestSignIn_deletionEndsSessions(t *testing.T) {
 		t.Fatalf("delete: status %d: %v", status, resp)
 	}
 	for _, node := range r.Nodes {
-		eventually(t, "session is refused at "+node.Name, func() bool {
+		eventually(t, "the session is rejected at "+node.Name, func() bool {
 			status, _ := f.getSession(t, browser, node)
 			return status == http.StatusUnauthorized
 		})

@@ -22,7 +22,7 @@ func (t *transition) checkErasure() {
 	exists := map[string]bool{}
 	for _, user := range t.after.allUsers() {
 		if exists[user.id()] = true; t.erased[user.id()] {
-			t.fail(erasure, "an erased user is back", "%s", encode(user))
+			t.fail(erasure, "an erased user exists again", "%s", encode(user))
 		}
 	}
 	values := map[string]string{}
@@ -70,7 +70,7 @@ func (t *transition) checkExports(marker string) {
 		}
 		body := t.require(t.send(t.region, operator, http.MethodGet, operationPath(row, t.id)+query, nil)).body
 		if i := bytes.Index(body, []byte(marker)); i >= 0 {
-			t.fail(erasure, row.ID+" has a value of an erased person", "%s", body[max(0, i-300):min(len(body), i+100)])
+			t.fail(erasure, row.ID+" returns data of an erased person", "%s", body[max(0, i-300):min(len(body), i+100)])
 		}
 	}
 }

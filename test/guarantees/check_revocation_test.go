@@ -28,7 +28,7 @@ func (t *transition) checkRevocations() {
 		}
 		for _, current := range t.after.resources[kind] {
 			if t.revoked[current.id()] {
-				t.fail(revocations, "a revoked "+kind+" is back", "%s", current.id())
+				t.fail(revocations, "a revoked "+kind+" exists again", "%s", current.id())
 			}
 		}
 	}

@@ -52,7 +52,7 @@ func (t *transition) chose(name string) bool { return slices.Contains(t.chosen, 
 // check observes all organizations, checks the guarantees, and updates the model.
 func (w *world) check(a *action) {
 	if a.response.status >= 500 {
-		w.fail(availability, "an internal error", "%s", a.response.body)
+		w.fail(availability, "a request caused an internal error", "%s", a.response.body)
 	}
 	w.checkResponse(a)
 	if a.target != nil && a.target.deleted {
@@ -138,7 +138,7 @@ func (t *transition) checkLeavers() {
 			t.fail(leavers, "the browser of a removed user is signed in", "%s", id)
 		}
 		if successors := t.after.where("user", has("active", true), hasEmail(email)); len(successors) > 0 {
-			t.fail(leavers, "a person whom the identity provider removed is back as another user", "%s", encode(successors))
+			t.fail(leavers, "a person whom the identity provider removed has access as another user", "%s", encode(successors))
 		}
 		if t.lossy && t.after.find("user", id) == nil && t.after.find("deleted user", id) == nil {
 			delete(t.left, id) // Without a copy, the region has no record of a user who was created and removed after the backup.
@@ -171,7 +171,7 @@ func (t *transition) checkOwners() {
 			t.fail(owners, "an owner was changed without permission", "%s: %v", t.actor.name, c)
 		}
 		if isOwner && !wasOwner && !t.actor.mayChangeOwners {
-			t.fail(owners, "somebody became an owner without permission", "%s: %v", t.actor.name, c)
+			t.fail(owners, "a user became an owner without permission", "%s: %v", t.actor.name, c)
 		}
 	}
 	if t.actor.mayChangeOwners && t.before != t.after && !slices.Contains(rolePreservingOperations, t.action.operation) {
@@ -196,7 +196,7 @@ func (w *world) checkState(r *region) {
 	for _, o := range w.organizations {
 		for _, marker := range o.forgotten {
 			if i := bytes.Index(state, []byte(marker)); i >= 0 {
-				w.fail(erasure, "the ledger has a value of an erased person", "%s: %q", marker, state[max(0, i-120):min(len(state), i+120)])
+				w.fail(erasure, "the ledger contains data of an erased person", "%s: %q", marker, state[max(0, i-120):min(len(state), i+120)])
 			}
 		}
 		if i := bytes.Index(state, []byte(o.markerPrefix())); i >= 0 && o.region != r {

@@ -20,8 +20,8 @@ import (
 var (
 	onlySeed        = flag.Uint64("seed", 0, "run only this seed")
 	firstSeed       = flag.Uint64("first", 1, "the first seed")
-	shortenFailures = flag.Bool("shorten", true, "shorten the sequence of a failure")
-	duration        = flag.Duration("duration", 0, "run further seeds for this long")
+	shortenFailures = flag.Bool("shorten", true, "shorten failing sequences")
+	duration        = flag.Duration("duration", 0, "keep running more seeds for this long")
 )
 
 const (

@@ -41,7 +41,7 @@ func (w *world) compareMirrors() {
 				continue
 			}
 			if differences := diffFacts(o.expectedMirrorFacts(), copies[o.id]); len(differences) > 0 {
-				w.fail(feed, "the mirror differs in "+differences[0].kind+" "+differences[0].field, "the region first, then the mirror: %v", differences)
+				w.fail(feed, "the mirror differs in "+differences[0].kind+" "+differences[0].field, "changes from the region to the mirror: %v", differences)
 			}
 			delete(copies, o.id)
 			w.checkWithheld(o, "a key", w.require(w.send(r, &m.key, http.MethodGet, operationPath(do.ListUsers.Spec, o.id), nil)).body)

@@ -68,7 +68,7 @@ func (t *turn) scim(method, resource, id string, body any) {
 		return t.send(t.region, idp, method, t.scimPath(path), body)
 	})
 	if predicted.ok() && predicted.json().number("status") != actual.status {
-		t.fail(previews, "the dry run predicted another status", "%s", predicted.body)
+		t.fail(previews, "the dry run predicted a different status", "%s", predicted.body)
 	}
 }
 

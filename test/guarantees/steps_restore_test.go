@@ -37,7 +37,7 @@ func (t *turn) restore(request object, also []string) object {
 	before, wasDeleted := t.now, t.deleted
 	actual := t.withChosen(also...).do(do.RecoverOrganization.Spec, request)
 	if predicted.status != actual.status {
-		t.fail(previews, "the preview has another status than the restore", "%s, then %s", predicted.body, actual.body)
+		t.fail(previews, "the preview and the restore have different statuses", "%s, then %s", predicted.body, actual.body)
 	}
 	if !actual.ok() {
 		return nil
@@ -94,7 +94,7 @@ func (t *turn) checkNewValues(predicted object) {
 	for f, want := range announced {
 		for _, kind := range []string{"user", "connection"} {
 			if resource := t.now.find(kind, f.id); resource != nil && fmt.Sprint(resource[f.field]) != want {
-				t.fail(previews, "the preview announced another "+f.field, "%s has %v, predicted: %q", f.id, resource[f.field], want)
+				t.fail(previews, "the preview predicted a different "+f.field, "%s has %v, predicted: %q", f.id, resource[f.field], want)
 			}
 		}
 	}
@@ -115,7 +115,7 @@ func (t *turn) restoreAndUndo() {
 	}
 	undone := t.restore(undo, restored.strs("undo_also"))
 	if undone == nil {
-		t.fail(previews, "an undo was refused", "%s", restored["undo"])
+		t.fail(previews, "an undo was rejected", "%s", restored["undo"])
 	}
 	for _, c := range diffFacts(before.facts, t.now.facts) {
 		if !undoMayLeave(c, before, t.now, temporary) {

@@ -68,7 +68,7 @@ func (t *turn) deliverWebhooks() {
 	for _, o := range t.organizations {
 		for o.region == t.region && !o.deleted && t.hasUndeliveredEvents(o) {
 			if time.Sleep(time.Millisecond); ctx.Err() != nil {
-				t.fail(feed, "a webhook does not get its events", "%s", o.slug)
+				t.fail(feed, "a webhook did not receive its events", "%s", o.slug)
 			}
 		}
 	}
@@ -77,7 +77,7 @@ func (t *turn) deliverWebhooks() {
 			t.checkWithheld(o, "a webhook", d.body)
 			for _, marker := range o.forgotten {
 				if bytes.Contains(d.body, []byte(marker)) {
-					t.fail(erasure, "a webhook got a value of an erased person", "%s", d.body)
+					t.fail(erasure, "a webhook received data of an erased person", "%s", d.body)
 				}
 			}
 		}

@@ -126,7 +126,7 @@ func (w *world) RoundTrip(request *http.Request) (*http.Response, error) {
 		}
 	}
 	if !strings.HasPrefix(request.URL.String(), w.provider.Issuer()+"/") {
-		return nil, fmt.Errorf("%s is not a part of the test", request.URL.Host)
+		return nil, fmt.Errorf("%s is not part of the test", request.URL.Host)
 	}
 	return w.loopback.RoundTrip(request)
 }

@@ -77,7 +77,7 @@ func (d *devInstance) userID(t *testing.T, login string) string {
 	var found struct{ Resources []struct{ ID string } }
 	check(t, d.scim().Do(t.Context(), http.MethodGet, "/Users?filter="+url.QueryEscape(`userName eq "`+login+`@acme.example"`), nil, &found))
 	if len(found.Resources) != 1 {
-		t.Fatalf("%d people are called %s", len(found.Resources), login)
+		t.Fatalf("found %d users named %s, want 1", len(found.Resources), login)
 	}
 	return found.Resources[0].ID
 }

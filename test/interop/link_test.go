@@ -42,15 +42,15 @@ func TestRecipes_linkEachUserToOneRow(t *testing.T) {
 		wait.Wait()
 		for _, row := range rows {
 			if row != rows[0] || !strings.HasPrefix(row, "row ") || (row == "row 1.") != (login == "ada") || (row == "row 2.") != (login == "alan") {
-				t.Fatalf("%s gets %q", login, rows)
+				t.Fatalf("%s got %q", login, rows)
 			}
 		}
 	}
 	for _, c := range []struct{ name, issuer, subject, customer, want string }{
-		{"another person with the address of a linked row", "us", "other", "1", "query returned no rows"},
+		{"another user with the email address of a linked row", "us", "other", "1", "query returned no rows"},
 		{"the same subject of another issuer", "eu", "ada", "1", "query returned no rows"},
-		{"an organization without reference id", "us", "other", "", `null value in column "customer_id"`},
-		{"the row's own person", "us", "ada", "1", "row 1."},
+		{"an organization without a reference ID", "us", "other", "", `null value in column "customer_id"`},
+		{"the user who is linked to the row", "us", "ada", "1", "row 1."},
 	} {
 		if got := userOf(c.issuer, c.subject, c.customer, "ada@acme.example"); !strings.Contains(got, c.want) {
 			t.Errorf("%s: %s", c.name, got)

@@ -50,7 +50,7 @@ func startProgram(t *testing.T, file string, argument any) *program {
 func (p *program) readLine(t *testing.T) string {
 	t.Helper()
 	if !p.lines.Scan() {
-		t.Fatalf("the program ended: %v", p.lines.Err())
+		t.Fatalf("the program exited: %v", p.lines.Err())
 	}
 	return strings.TrimSpace(p.lines.Text())
 }

@@ -37,7 +37,7 @@ func (c *certifiedProvider) restart(t *testing.T) {
 	}
 	c.process = startProgram(t, "provider.mjs", map[string]any{"port": c.port, "clients": []any{c.client}, "thin": c.userinfoOnly})
 	if line := c.process.readLine(t); line != "ready" {
-		t.Fatalf("the provider says %q", line)
+		t.Fatalf("the provider printed %q, want ready", line)
 	}
 }
 
@@ -93,7 +93,7 @@ func TestCertifiedProvider_signsInAndOut(t *testing.T) {
 
 			outsider := newBrowserUser("mallory")
 			if end := outsider.browse(t, us.Nodes[0].URL+"/login"); end.status != http.StatusForbidden {
-				t.Errorf("somebody who was never provisioned ended with %d at %s", end.status, end.url)
+				t.Errorf("a user who was never provisioned got status %d at %s", end.status, end.url)
 			}
 		})
 	}
@@ -141,11 +141,11 @@ func TestCertifiedProvider_receivesApplicationPromptAndLogout(t *testing.T) {
 		time.Sleep(20 * time.Millisecond)
 	}
 	if second := authTime(t, shop.signIn(t, ada, nil)); second != first {
-		t.Errorf("nobody was asked, but the person authenticated at %d, then at %d", first, second)
+		t.Errorf("auth_time changed from %d to %d without a prompt", first, second)
 	}
 	got := shop.signIn(t, ada, map[string]string{"prompt": "login"})
 	if third := authTime(t, got); third <= first {
-		t.Errorf("the person authenticated at %d, and with prompt=login at %d", first, third)
+		t.Errorf("auth_time was %d, and is %d after prompt=login", first, third)
 	}
 
 	ada.stopAt, ada.submitAll = postLogoutURI, true
@@ -155,7 +155,7 @@ func TestCertifiedProvider_receivesApplicationPromptAndLogout(t *testing.T) {
 	eventually(t, "ada is signed out", func(n *region.Node) bool { return sessionLogin(t, ada, n) == "" })
 	ada.stopAt = provider.issuer + "/interaction/"
 	if end := ada.browse(t, us.Nodes[0].URL+"/login"); !strings.HasPrefix(end.url.String(), ada.stopAt) {
-		t.Errorf("the provider asks nothing: %d at %s", end.status, end.url)
+		t.Errorf("the identity provider did not prompt for credentials: %d at %s", end.status, end.url)
 	}
 }
 
@@ -164,7 +164,7 @@ func authTime(t *testing.T, got signInResult) int64 {
 	t.Helper()
 	seconds, ok := got.Claims["auth_time"].(float64)
 	if !ok {
-		t.Fatalf("claims %v", got.Claims)
+		t.Fatalf("no auth_time in the claims %v", got.Claims)
 	}
 	return int64(seconds)
 }

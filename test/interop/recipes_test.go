@@ -74,17 +74,17 @@ func TestRecipes(t *testing.T) {
 
 	// The rows are not linked yet, so this is when an impostor could claim them.
 	createImpostors(t, d)
-	each("the other region takes no row", func(t *testing.T, r recipe) {
+	each("a user of the other region cannot claim a row", func(t *testing.T, r recipe) {
 		d.newUser("ada").openAndClick(t, r.eu, "Sign in").wantText(t, "User 100: ada@acme.example", "Organization: Impostors")
 		d.newUser("eve").openAndClick(t, r.eu, "Sign in").wantText(t, "User 101: eve@acme.example", "Organization: Impostors")
 	})
 	provision(t, d.scim(), "mallory", "bob@elsewhere.example")
-	each("an address that is not verified takes no row", func(t *testing.T, r recipe) {
+	each("an unverified address cannot claim a row", func(t *testing.T, r recipe) {
 		d.newUser("mallory").openAndClick(t, r.us, "Sign in").wantText(t, "User 102: bob@elsewhere.example", "Organization: Acme")
 	})
 
 	ada, alan := d.newUser("ada"), d.newUser("alan")
-	each("another address and no reference id give a new row", func(t *testing.T, r recipe) {
+	each("a different address without a reference ID gets a new row", func(t *testing.T, r recipe) {
 		alan.openAndClick(t, r.us, "Sign in").wantText(t, "User 103: alan@acme.example")
 	})
 	each("linked by address and organization, whatever columns are required", func(t *testing.T, r recipe) {
@@ -93,7 +93,7 @@ func TestRecipes(t *testing.T) {
 		ada.openAndClick(t, r.us, "Sign in").wantText(t, "User 1: ada@acme.example", "Organization: Acme", "Roles: owner", "Engineering: member", "IT: member")
 	})
 	setReferenceID(t, d.operator(0), acme, d.userID(t, "alan"), "2")
-	each("a reference id moves the link", func(t *testing.T, r recipe) {
+	each("a reference ID moves the link", func(t *testing.T, r recipe) {
 		alan.browse(t, r.us).wantText(t, "User 2: alan@acme.example", "Roles: member", "Payments: member")
 	})
 	t.Run("the mirror's join on sub finds all who signed in", func(t *testing.T) {
@@ -105,7 +105,7 @@ func TestRecipes(t *testing.T) {
 		blocks := regexp.MustCompile("(?s)```sql\n(.*?);\n```").FindAllStringSubmatch(string(manual), 2)
 		query := blocks[0][1][:strings.LastIndex(blocks[0][1], "JOIN")] + blocks[1][1]
 		if ids := r.sql(t, "SELECT id FROM ("+query+") joined ORDER BY id"); !slices.Equal(ids, []int64{1, 2, 102}) {
-			t.Errorf("it finds the rows %v", ids)
+			t.Errorf("the query returned the rows %v", ids)
 		}
 	})
 
@@ -140,11 +140,11 @@ func TestRecipes(t *testing.T) {
 		ada.browse(t, r.us).wantText(t, "User 1:")
 	})
 
-	each("signing out is everywhere", func(t *testing.T, r recipe) {
+	each("signing out applies to all applications", func(t *testing.T, r recipe) {
 		u := signInToAll(t, "ada", "User 1:")
 		end := u.openAndClick(t, r.us, "Sign out")
 		if end.wantSignedOut(t); end.url.String() != r.us+"/" {
-			t.Errorf("the browser ends at %s", end.url)
+			t.Errorf("the browser ended up at %s", end.url)
 		}
 		for _, other := range recipes {
 			u.browse(t, other.us).wantSignedOut(t)
@@ -158,7 +158,7 @@ func TestRecipes(t *testing.T) {
 		u.click(t, stale, "Sign out").wantSignedOut(t)
 	})
 
-	t.Run("TypeScript signs somebody out", func(t *testing.T) {
+	t.Run("the TypeScript example signs a user out", func(t *testing.T) {
 		browsers := []*browserUser{signInToAll(t, "mallory", "User 102:"), signInToAll(t, "mallory", "User 102:")}
 		var created struct{ Key string }
 		rights := []string{"organizations:read", "sessions:write"}
@@ -175,18 +175,18 @@ func TestRecipes(t *testing.T) {
 
 	check(t, d.scim().Do(t.Context(), http.MethodDelete, "/Users/"+d.userID(t, "alan"), nil, nil))
 	setReferenceID(t, d.operator(0), acme, provision(t, d.scim(), "alan", "alan@acme.example"), "2")
-	each("deleted and created again, with the reference id", func(t *testing.T, r recipe) {
+	each("deleted and created again, with the reference ID", func(t *testing.T, r recipe) {
 		d.newUser("alan").openAndClick(t, r.us, "Sign in").wantText(t, "User 2: alan@acme.example")
 	})
 
 	d.stop()
-	each("nobody gets in while the region is away", func(t *testing.T, r recipe) {
+	each("access is denied while the region is down", func(t *testing.T, r recipe) {
 		if text := ada.browse(t, r.us).text(); strings.Contains(text, "User 1:") {
 			t.Error(text)
 		}
 	})
 	d.start(t)
-	each("sessions go on afterwards", func(t *testing.T, r recipe) { ada.browse(t, r.us).wantText(t, "User 1:") })
+	each("sessions resume when the region is back", func(t *testing.T, r recipe) { ada.browse(t, r.us).wantText(t, "User 1:") })
 }
 
 // createImpostors creates an organization in eu that belongs to another customer but has Acme's domain. One of its
@@ -294,6 +294,6 @@ func (p page) wantText(t *testing.T, texts ...string) {
 func (p page) wantSignedOut(t *testing.T) {
 	t.Helper()
 	if p.wantText(t, "Example", "Sign in"); p.status != http.StatusOK || strings.Contains(p.text(), "User") {
-		t.Fatalf("%s is not the page for strangers: %d %s", p.url, p.status, p.text())
+		t.Fatalf("%s is not the signed-out page: %d %s", p.url, p.status, p.text())
 	}
 }

@@ -22,7 +22,7 @@ func TestMain(m *testing.M) { os.Exit(run(m)) }
 func run(m *testing.M) int {
 	binary := os.Getenv("DOMICILE_BINARY")
 	if binary == "" {
-		fmt.Fprintln(os.Stderr, "DOMICILE_BINARY names no binary: use make interop")
+		fmt.Fprintln(os.Stderr, "DOMICILE_BINARY is not set; run make interop")
 		return 1
 	}
 	dir, err := os.MkdirTemp("", "domicile-interop-")
@@ -131,7 +131,7 @@ func eventually(t *testing.T, what string, holds func(*region.Node) bool) {
 	for _, node := range us.Nodes {
 		for !holds(node) {
 			if time.Now().After(until) {
-				t.Fatalf("%s: not on %s", what, node.Name)
+				t.Fatalf("%s: timed out on %s", what, node.Name)
 			}
 			time.Sleep(20 * time.Millisecond)
 		}

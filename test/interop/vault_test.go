@@ -46,6 +46,6 @@ func TestKeyring_loadsFromVault(t *testing.T) {
 	exit, err := node.Wait(time.Minute)
 	check(t, err)
 	if log, _ := os.ReadFile(node.Log()); exit == nil || !strings.Contains(string(log), "permission denied") || !strings.Contains(string(log), "keyring_command vault") {
-		t.Errorf("without access to Vault the node ends with %v:\n%s", exit, log)
+		t.Errorf("without access to Vault, the node exited with %v:\n%s", exit, log)
 	}
 }

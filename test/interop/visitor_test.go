@@ -78,7 +78,7 @@ func (u *browserUser) browseFrom(t *testing.T, request *http.Request) page {
 		request = u.newRequest(t, http.MethodPost, resolve(t, current.url, action), form)
 		request.Header.Set("Origin", current.url.Scheme+"://"+current.url.Host)
 	}
-	t.Fatal("the pages go in circles")
+	t.Fatal("too many redirects and forms")
 	return page{}
 }
 

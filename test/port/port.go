@@ -64,7 +64,7 @@ func DevBase(from int) (int, error) {
 			return base, nil
 		}
 	}
-	return 0, errors.New("no 300 free ports")
+	return 0, errors.New("found no free range of 300 ports")
 }
 
 func reserveBlock() error {

@@ -34,7 +34,7 @@ func New(ctx context.Context) (*Server, error) {
 		found = append(found, initdb)
 	}
 	if len(found) == 0 {
-		return nil, errors.New("there is no initdb: install PostgreSQL (make postgresql)")
+		return nil, errors.New("initdb not found; install PostgreSQL with make postgresql")
 	}
 	dir, err := os.MkdirTemp("/tmp", "domicile-postgres-") // the socket path must be short and accessible to nobodyID
 	if err != nil {

@@ -110,7 +110,7 @@ func (r *Region) compareTeams(ctx context.Context, node *Node, o Organization, w
 		}
 		for _, team := range page.Teams {
 			if members, ok := want[team.ID]; !ok || len(members) != team.Members {
-				return fmt.Errorf("team %q has %d members, not %d (its group is there: %t)", team.Name, team.Members, len(members), ok)
+				return fmt.Errorf("team %q has %d members, want %d (group exists: %t)", team.Name, team.Members, len(members), ok)
 			}
 			seen++
 		}
@@ -119,7 +119,7 @@ func (r *Region) compareTeams(ctx context.Context, node *Node, o Organization, w
 		}
 	}
 	if seen != len(want) {
-		return fmt.Errorf("%d teams, not %d", seen, len(want))
+		return fmt.Errorf("got %d teams, want %d", seen, len(want))
 	}
 	return nil
 }
@@ -143,7 +143,7 @@ func (r *Region) compareUsers(ctx context.Context, node *Node, o Organization, w
 		slices.Sort(got)
 		slices.Sort(wantTeams)
 		if access.Role != string(directory.RoleMember) || !slices.Equal(got, wantTeams) {
-			return fmt.Errorf("user %s is %q in teams %s, not in %s", userIDs[i], access.Role, strings.Join(got, " "), strings.Join(wantTeams, " "))
+			return fmt.Errorf("user %s has role %q and teams %s, want teams %s", userIDs[i], access.Role, strings.Join(got, " "), strings.Join(wantTeams, " "))
 		}
 	}
 	return nil

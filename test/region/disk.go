@@ -20,7 +20,7 @@ func (n *Node) FailDisk() error {
 		return err
 	}
 	if err := cmd.Start(); err != nil {
-		return fmt.Errorf("a failing disk needs Debian's strace (make strace): %w", err)
+		return fmt.Errorf("simulating a disk failure requires strace (run make strace): %w", err)
 	}
 	lines := bufio.NewReader(stderr)
 	line, err := lines.ReadString('\n')

@@ -175,7 +175,7 @@ func (n *Node) Wait(timeout time.Duration) (exit, err error) {
 		defer n.mu.Unlock()
 		return n.exit, nil
 	case <-time.After(timeout):
-		return nil, fmt.Errorf("node %s still runs after %s", n.Name, timeout)
+		return nil, fmt.Errorf("node %s is still running after %s", n.Name, timeout)
 	}
 }
 
@@ -189,7 +189,7 @@ func (n *Node) Ready(ctx context.Context) bool {
 func (n *Node) AwaitReady(ctx context.Context) error {
 	for !n.Ready(ctx) {
 		if n.PID() == 0 {
-			return fmt.Errorf("node %s ended (%v); log:\n%s", n.Name, n.exit, n.logTail())
+			return fmt.Errorf("node %s exited (%v); log:\n%s", n.Name, n.exit, n.logTail())
 		}
 		if pause.For(ctx, 20*time.Millisecond) != nil {
 			return fmt.Errorf("node %s is not ready; log:\n%s", n.Name, n.logTail())

@@ -67,7 +67,7 @@ func createKey(ctx context.Context, browser *oidctest.Browser, address, permissi
 	}
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusCreated {
-		return "", fmt.Errorf("an owner creates a key: status %d", response.StatusCode)
+		return "", fmt.Errorf("create an API key as an owner: status %d", response.StatusCode)
 	}
 	var key api.CreatedKey
 	err = json.NewDecoder(response.Body).Decode(&key)

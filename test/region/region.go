@@ -263,7 +263,7 @@ func (r *Region) AwaitComparison(ctx context.Context) error {
 	for _, node := range r.Nodes {
 		for status, err := node.Status(ctx); err != nil || status.Compared.IsZero(); status, err = node.Status(ctx) {
 			if pause.For(ctx, 100*time.Millisecond) != nil {
-				return errors.Join(fmt.Errorf("%s has not found all nodes equal; its divergence is %q", node.Name, status.Divergence), err)
+				return errors.Join(fmt.Errorf("%s has not confirmed that all nodes have the same state; its divergence status is %q", node.Name, status.Divergence), err)
 			}
 		}
 	}
@@ -281,7 +281,7 @@ func (r *Region) Leader(ctx context.Context) (*Node, error) {
 			}
 		}
 		if err := pause.For(ctx, 20*time.Millisecond); err != nil {
-			return nil, errors.New("no node leads")
+			return nil, errors.New("the region has no leader")
 		}
 	}
 }

@@ -214,7 +214,7 @@ func socketOf(from, to net.Addr) (string, error) {
 			return "socket:[" + fields[9] + "]", nil
 		}
 	}
-	return "", fmt.Errorf("no socket goes from %s to %s", from, to)
+	return "", fmt.Errorf("no socket connects %s to %s", from, to)
 }
 
 // formatProcAddr formats an IPv4 address as in /proc/net/tcp.

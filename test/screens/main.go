@@ -32,11 +32,11 @@ func main() {
 	log.SetFlags(0)
 	var s screenshotter
 	data := flag.String("dev", ".dev", "directory of the running dev installation")
-	axe := flag.String("axe", "", "file of axe-core, which judges each page")
-	flag.StringVar(&s.out, "out", "bin/screens", "directory for the pictures")
-	flag.BoolVar(&s.allModes, "looks", true, "also on a phone, in the dark and in German")
+	axe := flag.String("axe", "", "path of the axe-core script; if set, each page is checked for accessibility")
+	flag.StringVar(&s.out, "out", "bin/screens", "output directory for the screenshots")
+	flag.BoolVar(&s.allModes, "looks", true, "also capture each page on a phone, in dark mode and in German")
 	flag.Usage = func() {
-		fmt.Fprintln(flag.CommandLine.Output(), "usage: screens [flags] [path …], such as /console/acme/people; none: every page")
+		fmt.Fprintln(flag.CommandLine.Output(), "usage: screens [flags] [path …]\nCaptures the given paths, such as /console/acme/people, or every page by default.")
 		flag.PrintDefaults()
 	}
 	flag.Parse()
@@ -56,7 +56,7 @@ func main() {
 		}
 	}
 	if s.findings > 0 {
-		log.Fatalf("%d findings", s.findings)
+		log.Fatalf("found %d accessibility problems", s.findings)
 	}
 }
 
@@ -127,7 +127,7 @@ func (s *screenshotter) captureGroup(t pageGroup, home string) error {
 	}
 	defer cancel()
 	if err := t.signIn(browser); err != nil {
-		return fmt.Errorf("come in: %w", err)
+		return fmt.Errorf("sign in: %w", err)
 	}
 	for _, path := range t.paths {
 		if err := goTo(browser, home, path); err != nil {

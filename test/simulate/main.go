@@ -34,16 +34,16 @@ type settings struct {
 
 func main() {
 	var s settings
-	flag.StringVar(&s.binary, "binary", "bin/domicile", "the domicile binary")
-	flag.StringVar(&s.dialects, "dialects", "", "only these dialects, with commas; empty: all")
+	flag.StringVar(&s.binary, "binary", "bin/domicile", "path to the domicile binary")
+	flag.StringVar(&s.dialects, "dialects", "", "comma-separated dialects to run (default all)")
 	flag.IntVar(&s.users, "users", 10_000, "users in the initial cycle")
-	flag.IntVar(&s.groups, "groups", 500, "groups in the initial cycle")
-	flag.IntVar(&s.cycles, "cycles", 2, "incremental cycles after it")
-	flag.IntVar(&s.kills, "kills", 2, "how often the leader is killed in each run")
-	flag.Uint64Var(&s.seed, "seed", 1, "seed of the made-up directories")
-	flag.IntVar(&s.concurrency, "concurrency", 16, "requests under way; 0: what suits the dialect")
-	flag.Float64Var(&s.rate, "rate", 0, "requests a second at most; 0: no limit")
-	flag.StringVar(&s.dir, "dir", "", "where the nodes' files go, kept afterwards; empty: a temporary directory")
+	flag.IntVar(&s.groups, "groups", 500, "number of groups in the initial cycle")
+	flag.IntVar(&s.cycles, "cycles", 2, "number of incremental cycles after the initial one")
+	flag.IntVar(&s.kills, "kills", 2, "number of times the leader is killed in each run")
+	flag.Uint64Var(&s.seed, "seed", 1, "seed for the generated directories")
+	flag.IntVar(&s.concurrency, "concurrency", 16, "number of concurrent requests; 0 uses the dialect's default")
+	flag.Float64Var(&s.rate, "rate", 0, "maximum requests per second; 0 means no limit")
+	flag.StringVar(&s.dir, "dir", "", "directory for the nodes' files, kept after the run (default a temporary directory)")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
@@ -73,7 +73,7 @@ func run(ctx context.Context, s settings) (err error) {
 		return err
 	}
 	defer r.Close()
-	fmt.Printf("%d users, %d groups, %d incremental cycles, seed %d, %d requests under way, the leader is killed %d times\n",
+	fmt.Printf("%d users, %d groups, %d incremental cycles, seed %d, %d concurrent requests, the leader is killed %d times\n",
 		s.users, s.groups, s.cycles, s.seed, s.concurrency, s.kills)
 	var rows []row
 	failed := 0
@@ -97,7 +97,7 @@ func run(ctx context.Context, s settings) (err error) {
 	}
 	printTable(rows, s.kills)
 	if failed > 0 {
-		return fmt.Errorf("%d of %d dialects did not end with the directory that they wrote", failed, len(rows))
+		return fmt.Errorf("%d of %d dialects failed", failed, len(rows))
 	}
 	return nil
 }
@@ -110,7 +110,7 @@ func (s *settings) selectedDialects() ([]simulate.Dialect, error) {
 	for name := range strings.SplitSeq(s.dialects, ",") {
 		d, ok := simulate.FindDialect(name)
 		if !ok {
-			return nil, fmt.Errorf("there is no dialect %q", name)
+			return nil, fmt.Errorf("unknown dialect %q", name)
 		}
 		selected = append(selected, d)
 	}
@@ -180,7 +180,7 @@ func printTable(rows []row, kills int) {
 	lines := slices.Collect(func(yield func(string) bool) {
 		for _, o := range rows {
 			for _, k := range o.kills {
-				if !yield(fmt.Sprintf("%s: %s killed during %s, another node led after %s", o.report.Dialect, k.node, k.phase, k.gap.Round(time.Millisecond))) {
+				if !yield(fmt.Sprintf("%s: %s killed during %s, new leader after %s", o.report.Dialect, k.node, k.phase, k.gap.Round(time.Millisecond))) {
 					return
 				}
 			}

@@ -86,7 +86,7 @@ func TestSimulate_everyDialect(t *testing.T) {
 			mustBeEqual(t, runSimulation(t, c))
 			for _, path := range []string{"/Users", "/Groups"} {
 				if n := countResources(t, r, f, path); n != 0 {
-					t.Errorf("%d of %s are left", n, path)
+					t.Errorf("%d resources are left in %s", n, path)
 				}
 			}
 		})
@@ -105,7 +105,7 @@ func TestSimulate_survivesUnreliableNetwork(t *testing.T) {
 			report := runSimulation(t, c)
 			mustBeEqual(t, report)
 			if report.Retries == 0 {
-				t.Error("nothing broke")
+				t.Error("no request was retried")
 			}
 		})
 	}

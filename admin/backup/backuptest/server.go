@@ -172,5 +172,5 @@ func readPayload(r *http.Request) ([]byte, error) {
 
 func writeError(w http.ResponseWriter, status int, code string) {
 	w.WriteHeader(status)
-	fmt.Fprintf(w, "<Error><Code>%s</Code><Message>refused by the imitation</Message></Error>", code)
+	fmt.Fprintf(w, "<Error><Code>%s</Code><Message>rejected by the fake server</Message></Error>", code)
 }

@@ -33,7 +33,7 @@ func (o *Options) SetColumn(name, header string) error {
 	}
 	switch {
 	case normalizeHeader(name) == "" || err != nil && header != "":
-		return errors.New("there is no such field")
+		return errors.New("unknown field")
 	case header == "":
 		if o.skipped = append(o.skipped, normalizeHeader(name)); err == nil && o.Columns[field] == "" {
 			o.Columns[field] = ""
@@ -100,7 +100,7 @@ func (p *Plan) mapColumns(header []string) (columns map[string][]int, err error)
 		}
 		for _, field := range found {
 			if other := columns[field]; other != nil && !slices.Contains(stateFields, field) {
-				err = fmt.Errorf("the columns %q and %q may both be %s: choose one with --column %s=HEADER", header[other[0]], cell, field, field)
+				err = fmt.Errorf("columns %q and %q both match the field %s; choose one with --column %s=HEADER", header[other[0]], cell, field, field)
 			}
 			columns[field] = append(columns[field], i)
 		}
@@ -117,7 +117,7 @@ func (p *Plan) mapColumns(header []string) (columns map[string][]int, err error)
 func (p *Plan) checkMappedColumns() error {
 	for _, c := range p.options.columnMappings() {
 		if !p.headers[normalizeHeader(c.header)] {
-			return fmt.Errorf("--column %s=%s: no table has such a column", c.field, c.header)
+			return fmt.Errorf("--column %s=%s: no table has this column", c.field, c.header)
 		}
 	}
 	return nil
@@ -131,14 +131,14 @@ func (p *Plan) checkHeader(t *table) error {
 	}
 	for _, c := range p.options.columnMappings() {
 		if !t.has(c.field) {
-			p.addNote(Source{Where: t.file}, fmt.Sprintf("there is no column %q for %s", c.header, c.field))
+			p.addNote(Source{Where: t.file}, fmt.Sprintf("column %q for the field %s not found", c.header, c.field))
 		}
 	}
 	if !slices.ContainsFunc([]string{"email", "user_name", "team", "teams", "team_id", "team_scim_id", "organization", "organization_id", "issuer"}, t.has) {
-		return errors.New("there is no column email, team or organization; name yours like --column email=Contact")
+		return errors.New("the table has no email, team or organization column; map one with a flag such as --column email=Contact")
 	}
 	if !t.has("organization") && !t.has("organization_id") && !t.has("organization_slug") && p.options.Organization == "" {
-		return errors.New("there is no column organization: give --organization")
+		return errors.New("the table has no organization column; specify --organization")
 	}
 	var ignored []string
 	for i, cell := range t.header {
@@ -147,7 +147,7 @@ func (p *Plan) checkHeader(t *table) error {
 		}
 	}
 	if len(ignored) > 0 {
-		p.addNote(Source{Where: t.file}, "columns that are not read: "+strings.Join(ignored, ", "))
+		p.addNote(Source{Where: t.file}, "ignored columns: "+strings.Join(ignored, ", "))
 	}
 	return nil
 }
@@ -196,8 +196,7 @@ func (p *Plan) scanColumns(t *table, r *csv.Reader) error {
 	for i, c := range columns {
 		t.escaped[i] = escaped(i) && (allEscaped || c.varied)
 		if c.restricted != "" && c.first != "" {
-			errs = append(errs, fmt.Errorf(`the column %q looks like an account's state (%s), and is not read: map it with --column "%s=%[1]s", `+
-				`or to another of %[4]s, or skip it with --column "%[1]s="`, t.header[i], c.restricted, suggestField(t.header[i]), strings.Join(stateFields, ", ")))
+			errs = append(errs, fmt.Errorf(`column %q looks like an account state (%s) but is not mapped to a field; map it with --column "%s=%[1]s" or to another one of %[4]s, or skip it with --column "%[1]s="`, t.header[i], c.restricted, suggestField(t.header[i]), strings.Join(stateFields, ", ")))
 		}
 	}
 	return errors.Join(errs...)

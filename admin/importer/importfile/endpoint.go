@@ -42,5 +42,5 @@ func ParseTokenHash(input string) (string, error) {
 			return hex.EncodeToString(hash), nil
 		}
 	}
-	return "", errors.New("the token's hash must be a SHA-256 without salt, in hex or base64")
+	return "", errors.New("the token hash must be an unsalted SHA-256 hash in hex or base64")
 }

@@ -105,11 +105,11 @@ func (k keycloak) addTo(p *Plan) error {
 	case len(names) == 0:
 		return nil
 	case len(selected) != 1:
-		return fmt.Errorf("the export has the realms %s: choose one with --realm", strings.Join(names, ", "))
+		return fmt.Errorf("the export contains the realms %s; choose one with --realm", strings.Join(names, ", "))
 	case k[selected[0]].Enabled != nil && !*k[selected[0]].Enabled:
-		return fmt.Errorf(`realm %s is disabled, so nobody could sign in: to import it, set its "enabled" to true in the file`, selected[0])
+		return fmt.Errorf(`realm %s is disabled, so its users could not sign in; to import it anyway, set "enabled" to true in the file`, selected[0])
 	case len(k[selected[0]].Organizations) == 0 && p.options.Organization == "":
-		return fmt.Errorf("realm %s has no organizations: say with --organization where its people go", selected[0])
+		return fmt.Errorf("realm %s has no organizations; use --organization to specify where to import its users", selected[0])
 	}
 	m := realmImport{
 		Plan: p, realm: k[selected[0]], memberships: make(map[string][]orgMembership), accounts: make(map[*Organization]map[string]api.ImportAccount),
@@ -156,7 +156,7 @@ func (m *realmImport) addAll() {
 			if first, shared := owners[link.Alias]; !shared {
 				owners[link.Alias] = providerOwner{o, org}
 			} else if first.target != o {
-				m.addNote(Source{m.file, link.Alias}, fmt.Sprintf("a provider serves one organization here, %s: create another connection for %s", first.target.What, o.What))
+				m.addNote(Source{m.file, link.Alias}, fmt.Sprintf("an identity provider can serve only one organization and was assigned to %s; create a separate connection for %s", first.target.What, o.What))
 			}
 		}
 	}
@@ -186,10 +186,9 @@ func (m *realmImport) addAll() {
 	for _, user := range m.Users {
 		switch source, memberships := (Source{user.where, user.Username}), membershipsOf(user); {
 		case user.ServiceAccountClientID != "":
-			m.addNote(source, "service accounts do not come: give programs an API key")
+			m.addNote(source, "service accounts are not imported; create API keys for programs instead")
 		case user.FederationLink != "" && !m.options.LDAPUsers:
-			m.addNote(source, "users of LDAP or another user storage are not imported, because it could no longer end their access: "+
-				"provision them by SCIM, or import with --ldap-users")
+			m.addNote(source, "users from LDAP or another user storage are not imported, because that storage could no longer revoke their access; provision them through SCIM, or import with --ldap-users")
 		case len(memberships) == 0:
 			m.reject(source, err)
 		default:
@@ -204,7 +203,7 @@ func groupPath(path string) string { return "/" + strings.TrimPrefix(path, "/") 
 
 func (m *realmImport) noteRoles(group realmGroup) {
 	if slices.ContainsFunc(group.RealmRoles, isCustomRole) || len(group.ClientRoles) > 0 {
-		m.addNote(Source{m.file, group.Name}, "the roles of a group are not imported: give them by a table with the columns id, email and role")
+		m.addNote(Source{m.file, group.Name}, "the roles of a group are not imported; assign them by importing a table with the columns id, email and role")
 	}
 }
 
@@ -217,7 +216,7 @@ func (m *realmImport) noteMissingMembers() {
 	for _, org := range m.realm.Organizations {
 		for _, member := range org.Members {
 			if !users[strings.ToLower(member.Username)] {
-				m.addNote(Source{m.file, member.Username}, "a member of an organization is in no users file: import all files of the export together")
+				m.addNote(Source{m.file, member.Username}, "this organization member is not in any users file; import all files of the export together")
 			}
 		}
 	}
@@ -227,13 +226,13 @@ func (m *realmImport) noteMissingMembers() {
 func (m *realmImport) noteOmissions() {
 	source := Source{m.file, m.Realm}
 	if !slices.ContainsFunc(m.Users, func(u *realmUser) bool { return u.ServiceAccountClientID == "" }) {
-		m.addNote(source, "the export has no users: the admin console leaves them out, kc.sh export does not")
+		m.addNote(source, "the export contains no users; Keycloak's admin console omits them, so export with kc.sh export instead")
 	}
 	if n := len(m.FederatedUsers); n > 0 {
-		m.addNote(source, fmt.Sprintf("%d users of LDAP or another user storage do not come: the export has neither their names nor their addresses", n))
+		m.addNote(source, fmt.Sprintf("%d users from LDAP or another user storage are not imported, because the export has neither their names nor their email addresses", n))
 	}
 	if len(m.Clients) > 0 {
-		m.addNote(source, "clients do not come: register your applications with domicile app create")
+		m.addNote(source, "clients are not imported; register your applications with domicile app create")
 	}
 }
 
@@ -262,7 +261,7 @@ func (m *realmImport) addOrganization(org *realmOrganization) *Organization {
 	newOrg := &api.ImportOrganizationNew{Slug: cmp.Or(slugify(alias), slugify(org.ID)), Name: cmp.Or(org.Name, alias), Suspended: org.Enabled != nil && !*org.Enabled}
 	for _, domain := range org.Domains {
 		if name, err := text.ParseDomain(domain.Name); err != nil {
-			m.addNote(Source{m.file, alias}, "without a domain: "+err.Error())
+			m.addNote(Source{m.file, alias}, "skipped a domain: "+err.Error())
 		} else {
 			newOrg.Domains = appendUnique(newOrg.Domains, name)
 		}
@@ -323,7 +322,7 @@ func (m *realmImport) addUser(source Source, user *realmUser, memberships []orgM
 		}
 		m.addAccounts(&ids, user, member.org)
 		if f.email == "" && len(ids.Accounts) == 0 {
-			m.reject(source, errors.New("the person has neither an e-mail address nor an account at a provider that comes"))
+			m.reject(source, errors.New("the user has neither an email address nor an account at an imported identity provider"))
 			continue
 		}
 		ids.In = append(ids.In, m.teamMemberships(source, user, member.org)...)
@@ -332,21 +331,21 @@ func (m *realmImport) addUser(source Source, user *realmUser, memberships []orgM
 			continue
 		}
 		if ids.ProviderPending {
-			m.addNote(source, "the person's provider is not imported for "+member.org.What+": they can sign in once it has a connection there")
+			m.addNote(source, "the user's identity provider is not imported for "+member.org.What+"; the user can sign in once that organization has a connection to it")
 		}
 		if added {
-			m.addNote(source, "in a further organization the person has a new sub, and the old one as reference id")
+			m.addNote(source, "in each additional organization, the user gets a new sub and keeps the old one as the reference ID")
 		}
 		added = true
 	}
 	if added && user.FederationLink != "" {
-		m.addNote(source, "LDAP or the user storage no longer controls the person's access")
+		m.addNote(source, "LDAP or the other user storage no longer controls this user's access")
 	}
 	if added && len(user.Credentials) > 0 {
-		m.addNote(source, "passwords and other credentials do not come: people sign in through their provider, or with a mailed code")
+		m.addNote(source, "passwords and other credentials are not imported; users sign in through their identity provider or with a code sent by email")
 	}
 	if added && slices.ContainsFunc(user.RealmRoles, isCustomRole) {
-		m.addNote(source, "roles do not come: give them by groups, or by a table with the columns id, email and role")
+		m.addNote(source, "roles are not imported; assign them through groups, or by importing a table with the columns id, email and role")
 	}
 }
 
@@ -368,9 +367,9 @@ func (m *realmImport) teamMemberships(source Source, user *realmUser, o *Organiz
 	for _, path := range user.Groups {
 		switch group, known := m.groups[groupPath(path)]; {
 		case !known:
-			m.addNote(source, fmt.Sprintf("without group %s, which the export does not have", path))
+			m.addNote(source, fmt.Sprintf("skipped group %s, which is not in the export", path))
 		case !m.attributed[orgGroup{groupPath(path), o}]:
-			m.addNote(source, fmt.Sprintf("without group %s in %s: the person is in several organizations, and the group may be another one's", path, o.What))
+			m.addNote(source, fmt.Sprintf("skipped group %s in %s: the user is in several organizations, and the group may belong to another one", path, o.What))
 		default:
 			if membership, ok := m.addGroup(o, group); ok {
 				memberships = append(memberships, membership)

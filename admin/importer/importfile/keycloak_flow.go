@@ -30,9 +30,9 @@ func (r *realm) admissionRestriction(p *realmProvider) string {
 	flow := cmp.Or(p.FirstBrokerLoginFlowAlias, r.FirstBrokerLoginFlow, "first broker login")
 	switch creates, passes := r.simulateFlow(flow, make(map[string]bool)); {
 	case strings.EqualFold(p.setting("filteredByClaim"), "true"):
-		return "Keycloak required a claim at every sign-in, which is not checked here: restrict the application at the provider"
+		return "Keycloak required a claim at every sign-in, which Domicile does not check (restrict the application at the identity provider instead)"
 	case p.PostBrokerLoginFlowAlias != "":
-		return fmt.Sprintf("Keycloak ran the flow %q after every sign-in, which is not run here: enforce its conditions at the provider", p.PostBrokerLoginFlowAlias)
+		return fmt.Sprintf("Keycloak ran the flow %q after every sign-in, which Domicile does not run (enforce its conditions at the identity provider instead)", p.PostBrokerLoginFlowAlias)
 	case !creates || !passes:
 		return fmt.Sprintf("the export does not show that the flow %q admits every new user", flow)
 	}

@@ -138,9 +138,9 @@ func (m *realmImport) allowsJustInTime(p *realmProvider, owner providerOwner, do
 	switch {
 	case condition != "":
 	case owner.org.hasManualMembership(p):
-		condition = "new users did not become members of the organization"
+		condition = "Keycloak did not add new users to the organization"
 	case p.ProviderID == "google" && len(domains) == 0:
-		condition = "Keycloak admitted only the hosted domain: give the connection that domain"
+		condition = "Keycloak admitted only users of the hosted domain (add that domain to the connection)"
 	default:
 		return true
 	}
@@ -155,16 +155,16 @@ func (m *realmImport) addProvider(p *realmProvider, owner providerOwner) {
 	m.brokered[p.Alias] = workspace || owner.org.ID+owner.org.Alias+owner.org.Name != "" || !slices.Contains(socialProviders, p.ProviderID)
 	switch {
 	case p.ProviderID == "saml":
-		m.addNote(source, "SAML providers do not come: connect the same provider by OpenID Connect")
+		m.addNote(source, "SAML identity providers are not imported; connect the same provider through OpenID Connect")
 		return
 	case p.ProviderID != "oidc" && p.ProviderID != "keycloak-oidc" && !workspace:
-		m.addNote(source, fmt.Sprintf("providers of the type %s do not come: only an organization's own OpenID Connect provider does", p.ProviderID))
+		m.addNote(source, fmt.Sprintf("identity providers of type %s are not imported; only an organization's own OpenID Connect provider is supported", p.ProviderID))
 		return
 	case o == nil:
 		m.reject(source, errNoOrganization)
 		return
 	case p.issuer() == "":
-		m.reject(source, errors.New("the provider names no issuer: enter it in Keycloak, and export again"))
+		m.reject(source, errors.New("the identity provider has no issuer; set it in Keycloak and export again"))
 		return
 	}
 	next := &Connection{source, api.NewConnection{ClientSecret: p.secret(), Enabled: new((p.Enabled == nil || *p.Enabled) && !p.LinkOnly), Registration: api.Registration{
@@ -175,9 +175,9 @@ func (m *realmImport) addProvider(p *realmProvider, owner providerOwner) {
 		next.AuthMethod = string(directory.AuthBasic)
 	case method == string(directory.AuthPrivateKey):
 		next.AuthMethod, next.ClientSecret = method, ""
-		m.addNote(source, "Keycloak's key does not come: give the provider the keys that domicile connection get names")
+		m.addNote(source, "Keycloak's private key is not imported; register the keys shown by domicile connection get with the identity provider")
 	case method == "client_secret_jwt":
-		m.addNote(source, "client_secret_jwt does not come: let the provider take client_secret_post")
+		m.addNote(source, "client_secret_jwt is not supported; configure the identity provider to accept client_secret_post")
 	}
 	next.Scopes = slices.DeleteFunc(strings.Fields(p.setting("defaultScope")), func(scope string) bool {
 		return scope == "openid" || scope == "profile" || scope == "email"

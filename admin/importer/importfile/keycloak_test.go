@@ -23,7 +23,7 @@ func realmWith(provider, flows string) string {
 func checkFinding(t *testing.T, p *Plan, name, reason string) {
 	t.Helper()
 	if !slices.ContainsFunc(p.Findings, func(f Finding) bool { return f.What == name && strings.Contains(f.Why, reason) }) {
-		t.Errorf("nothing says %q of %s: %+v", reason, name, p.Findings)
+		t.Errorf("no finding contains %q for %s: %+v", reason, name, p.Findings)
 	}
 }
 

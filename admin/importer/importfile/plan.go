@@ -169,7 +169,7 @@ func (p *Plan) addNote(source Source, reason string) {
 	p.Findings = append(p.Findings, Finding{source, false, reason})
 }
 
-var errNoOrganization = errors.New("it belongs to no organization: give --organization")
+var errNoOrganization = errors.New("it belongs to no organization; specify --organization")
 
 // defaultOrganization returns the organization for rows that do not specify one.
 func (p *Plan) defaultOrganization() (*Organization, error) {
@@ -190,7 +190,7 @@ func (o *Organization) isKnownAs(name string) bool {
 func (p *Plan) checkOrganization(named api.ImportOrganization) error {
 	byID, byName := p.known["id "+named.ReferenceID], p.known["name "+directory.Fold(named.KnownAs)]
 	if named.ReferenceID != "" && byID != nil && byName != nil && !byID.isKnownAs(named.KnownAs) && conflicts(byName.ReferenceID, named.ReferenceID) {
-		return fmt.Errorf("%s has the same organization with another id, and %s has this id for another organization", byName.Where, byID.Where)
+		return fmt.Errorf("%s has the same organization with a different ID, and %s uses this ID for a different organization", byName.Where, byID.Where)
 	}
 	return nil
 }
@@ -230,7 +230,7 @@ func (p *Plan) addEndpoint() error {
 	if endpoint.TokenSHA256 != "" || endpoint.Path != "" && len(p.Organizations) == 0 {
 		o, err := p.defaultOrganization()
 		if err != nil {
-			return errors.New("a SCIM endpoint belongs to one organization: give --organization")
+			return errors.New("a SCIM endpoint belongs to a single organization; specify --organization")
 		}
 		o.SCIM.TokenSHA256 = endpoint.TokenSHA256
 		o.SCIM.Path = cmp.Or(o.SCIM.Path, endpoint.Path)
@@ -246,7 +246,7 @@ func (p *Plan) addEndpoint() error {
 // maxResourceBytes is the maximum size of a user or group that the server stores.
 const maxResourceBytes = 256 << 10
 
-var errTooLarge = fmt.Errorf("it has more than %d KiB", maxResourceBytes>>10)
+var errTooLarge = fmt.Errorf("the user or group is larger than %d KiB", maxResourceBytes>>10)
 
 func matchKeys(referenceID, scimID, name string) (keys []matchKey) {
 	for _, k := range []matchKey{{"id", referenceID}, {"SCIM id", scimID}, {"name", name}} {
@@ -277,13 +277,13 @@ func (o *Organization) addPerson(next *Person) (*Person, error) {
 		switch {
 		case other == nil:
 		case conflicts(other.ReferenceID, next.ReferenceID) || conflicts(other.SCIMID, next.SCIMID) || match != nil && match != other:
-			return nil, fmt.Errorf("%s has the same %s and another id", other.Where, strings.Replace(k.field, "name", "address", 1))
+			return nil, fmt.Errorf("%s has the same %s but a different ID", other.Where, strings.Replace(k.field, "name", "address", 1))
 		case conflicts(other.name, next.name) && (other.SCIMID == "") == (next.SCIMID == ""):
-			return nil, fmt.Errorf("%s has the same id and another address", other.Where)
+			return nil, fmt.Errorf("%s has the same ID but a different email address", other.Where)
 		case other.name != "" && next.name != "" && other.inactive != next.inactive && (other.SCIMID == "") == (next.SCIMID == ""):
 			other.mergeRestrictions(next) // The row's restrictions must apply even though the row is rejected.
 			other.deactivate()
-			return nil, fmt.Errorf("%s is the same person, and only one of the two is active: a new person is imported as inactive", other.Where)
+			return nil, fmt.Errorf("%s is the same user, but only one of the two is active; a new user is imported as inactive", other.Where)
 		default:
 			match = other
 		}
@@ -352,7 +352,7 @@ func (p *Plan) rejectUnverifiedDuplicates(o *Organization) {
 		holder := holders[person.name]
 		duplicate := person.isUnverified() && person.name != "" && holder != person
 		if duplicate {
-			p.reject(person.Source, fmt.Errorf("the address is unverified, and %s has it too", holder.Where))
+			p.reject(person.Source, fmt.Errorf("the email address is unverified and is also used by %s", holder.Where))
 		}
 		return duplicate
 	})
@@ -371,7 +371,7 @@ func (o *Organization) addTeam(next *Team) (int, error) {
 			continue
 		}
 		if other := o.Teams[i]; conflicts(other.ReferenceID, next.ReferenceID) || conflicts(other.SCIMID, next.SCIMID) {
-			return 0, fmt.Errorf("the team of %s has the same %s and another id", other.Where, k.field)
+			return 0, fmt.Errorf("the team at %s has the same %s but a different ID", other.Where, k.field)
 		}
 		index = i
 		break

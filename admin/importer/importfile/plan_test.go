@@ -57,7 +57,7 @@ func TestTable_acceptsSpreadsheetVariants(t *testing.T) {
 	}
 	with := func(pairs ...string) string { return strings.NewReplacer(pairs...).Replace(clean) }
 	for name, variant := range map[string]string{
-		"mark":            "\ufeff" + with("\n", "\r\n"),
+		"byte order mark": "\ufeff" + with("\n", "\r\n"),
 		"UTF-16 and tabs": encodeUTF16(with(",", "\t")),
 		"Windows-1252":    with("ë", "\xeb", "ü", "\xfc"),
 		"semicolons":      with(",", ";", "true", "WAHR", "false", "FALSCH", "|", ","),
@@ -76,7 +76,7 @@ func TestTable_acceptsSpreadsheetVariants(t *testing.T) {
 	}
 	options := Options{Organization: "acme", Columns: map[string]string{"email": "Contact", "title": ""}}
 	if got := requestsJSON(mustRead(t, options, with("email", "contact", "teams", "teams,title", "A|B", "A|B,Dr"))); got != want {
-		t.Errorf("chosen columns:\n%s", got)
+		t.Errorf("with mapped columns:\n%s", got)
 	}
 }
 
@@ -94,8 +94,8 @@ func TestTable_rejectsInvalidRows(t *testing.T) {
 		"1,a@a.example,0":                 "only one of the two is active",
 		"2,nobody,1":                      "not an e-mail address",
 		"2,b@a.example;c@a.example,1":     "several",
-		"2,b@a.example,perhaps":           "true or false",
-		"2,b@a.example":                   "true or false",
+		"2,b@a.example,perhaps":           "only active (true) or deactivated (false) users",
+		"2,b@a.example":                   "only active (true) or deactivated (false) users",
 		"2,Lee, Bob,b@a.example,1":        "more cells",
 		`2,b"b@a.example,1`:               "quotation mark",
 		strings.Repeat("x", 129) + ",,1,": "at most 128",

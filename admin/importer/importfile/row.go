@@ -40,9 +40,9 @@ func (r *row) checkCells() error {
 	for field := range r.columns {
 		switch cell := r.get(field); {
 		case spreadsheetError.MatchString(cell) || field == "teams" && slices.ContainsFunc(parseList(cell), spreadsheetError.MatchString):
-			problems = append(problems, field+" "+directory.Truncate(cell, 40)+" has a spreadsheet's error in place of a value: mend the formula, or empty the cell")
+			problems = append(problems, field+" "+directory.Truncate(cell, 40)+" is a spreadsheet error, not a value; fix the formula or clear the cell")
 		case typeName.MatchString(cell):
-			problems = append(problems, field+" "+directory.Truncate(cell, 40)+" is the name of a type: export again, and join the values with semicolons")
+			problems = append(problems, field+" "+directory.Truncate(cell, 40)+" is a type name, not a value; export again with the values joined by semicolons")
 		}
 	}
 	if len(problems) > 0 {
@@ -56,12 +56,12 @@ func (r *row) checkCells() error {
 func (r *row) checkIDs() error {
 	for _, field := range []string{"id", "scim_id", "external_id", "subject", "team_id", "team_scim_id", "organization_id", "organization"} {
 		if id := r.get(field); reformattedNumber.MatchString(id) {
-			return fmt.Errorf("%s %s is a number that a spreadsheet has changed: export again, and keep the column as text", field, id)
+			return fmt.Errorf("%s %s is a number that a spreadsheet has changed; export again with the column formatted as text", field, id)
 		}
 	}
 	for _, field := range []string{"id", "team_id", "organization_id"} {
 		if err := directory.ValidateReferenceID(r.get(field)); err != nil {
-			return fmt.Errorf("%s must have at most %d characters, and no spaces", field, directory.MaxReferenceID)
+			return fmt.Errorf("%s must be at most %d characters and must not contain spaces", field, directory.MaxReferenceID)
 		}
 	}
 	return nil
@@ -75,7 +75,7 @@ func (p *Plan) addRow(r *row) error {
 	if deleted, err := r.isSet("deleted"); err != nil {
 		return err
 	} else if deleted {
-		p.addNote(r.source(), "rows that are marked as deleted do not come")
+		p.addNote(r.source(), "rows marked as deleted are not imported")
 		return nil
 	}
 	person, err := r.parsePerson(p.options.TrustEmails)
@@ -120,7 +120,7 @@ func (p *Plan) addTeams(r *row, o *Organization, person *Person) {
 	}
 	role := parseRole(r.get("team_role"))
 	if !directory.RoleID(role).IsTeamRole() {
-		p.addNote(r.source(), fmt.Sprintf("without the team role %q: teams have member and administrator", directory.Truncate(role, 63)))
+		p.addNote(r.source(), fmt.Sprintf("skipped the team role %q: teams support only the roles member and administrator", directory.Truncate(role, 63)))
 		role = string(directory.RoleMember)
 	}
 	for _, team := range teams {
@@ -157,7 +157,7 @@ func (r *row) parsePerson(trustEmails bool) (*Person, error) {
 	}
 	if f.email+f.userName+ids.ReferenceID+ids.SCIMID == "" {
 		if f.name+f.givenName+f.familyName+r.get("user_name") != "" {
-			return nil, errors.New("the person has no e-mail address")
+			return nil, errors.New("the user has no email address")
 		}
 		return nil, nil
 	}
@@ -228,7 +228,7 @@ func (r *row) addEndpoint(o *Organization) (err error) {
 		return err
 	}
 	if conflicts(o.SCIM.Path, endpoint.Path) || conflicts(o.SCIM.TokenSHA256, endpoint.TokenSHA256) {
-		return errors.New("an earlier row has another SCIM path or token for the organization")
+		return errors.New("an earlier row has a different SCIM path or token for this organization")
 	}
 	o.SCIM = api.ImportSCIM{Path: cmp.Or(o.SCIM.Path, endpoint.Path), TokenSHA256: cmp.Or(o.SCIM.TokenSHA256, endpoint.TokenSHA256)}
 	return nil

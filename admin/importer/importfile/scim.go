@@ -71,7 +71,7 @@ func (l *scimLists) read(name string, position int, document json.RawMessage) er
 	case list.ID != nil && isResource(document):
 		list.Resources, list.StartIndex = []json.RawMessage{document}, position
 	default:
-		return errors.New("this is neither a realm of Keycloak nor a SCIM ListResponse or resource: export the realm with kc.sh, or save the data as CSV")
+		return errors.New("the file is neither a Keycloak realm nor a SCIM ListResponse or resource; export the realm with kc.sh, or save the data as CSV")
 	}
 	users, groups := len(l.users), len(l.groups)
 	for i, raw := range list.Resources {
@@ -127,7 +127,7 @@ func checkState(attributes map[string]json.RawMessage) error {
 		value := strings.Trim(string(attributes[name]), `"`)
 		core := slices.ContainsFunc(coreAttributes, func(core string) bool { return strings.EqualFold(core, name) })
 		if !core && !strings.HasPrefix(name, "urn:") && !isNull(value) && restrictionMatcher(name)(value) {
-			return fmt.Errorf("the attribute %q looks like an account's state, and is not SCIM's: remove it, and set active", directory.Truncate(name, 40))
+			return fmt.Errorf("attribute %q looks like an account state but is not a SCIM attribute; remove it and set active instead", directory.Truncate(name, 40))
 		}
 	}
 	return nil
@@ -137,14 +137,14 @@ func readResource(where string, raw json.RawMessage) (*scimResource, error) {
 	r := &scimResource{where: where}
 	var attributes map[string]json.RawMessage
 	if cmp.Or(json.Unmarshal(raw, r), json.Unmarshal(raw, &attributes)) != nil {
-		return nil, errors.New("this is no SCIM resource: its id, name or members are of the wrong type")
+		return nil, errors.New("invalid SCIM resource: its id, name or members attribute has the wrong type")
 	}
 	if invalid, ok := errors.AsType[*directory.Error](directory.ValidateSCIMID(string(r.ID))); ok {
 		return nil, errors.New(invalid.Detail)
 	}
 	isUser := bytes.Contains(attributes["schemas"], []byte(userSchema))
 	if r.UserName == "" && (isUser || r.DisplayName == "") {
-		return nil, errors.New("a user needs a userName, and a group a displayName")
+		return nil, errors.New("a user must have a userName, and a group must have a displayName")
 	}
 	if err := checkState(attributes); err != nil && r.UserName != "" {
 		return nil, err
@@ -166,7 +166,7 @@ func (l *scimLists) addTo(p *Plan) error {
 	}
 	o, err := p.defaultOrganization()
 	if err != nil {
-		return errors.New("a SCIM list belongs to one organization: give --organization")
+		return errors.New("a SCIM list belongs to a single organization; specify --organization")
 	}
 	reference := func(r *scimResource) string {
 		if p.options.SCIMReferences {
@@ -190,8 +190,7 @@ func (l *scimLists) addTo(p *Plan) error {
 	}
 	l.addMembers(o)
 	if len(l.groups) > 0 && !slices.ContainsFunc(slices.Concat(l.groups, l.users), (*scimResource).hasMembershipAttribute) {
-		p.addNote(Source{Where: l.groups[0].where}, "the groups come empty: no group has members, and no user has groups. "+
-			"Save the lists without excludedAttributes; those of domicile org export have no memberships")
+		p.addNote(Source{Where: l.groups[0].where}, "the groups are imported without members, because no group lists members and no user lists groups; save the lists without excludedAttributes (lists from domicile org export never include memberships)")
 	}
 	return errors.Join(l.checkComplete("users", l.users, l.totals[false]), l.checkComplete("groups", l.groups, l.totals[true]))
 }
@@ -204,7 +203,7 @@ func (l *scimLists) checkComplete(kind string, resources []*scimResource, total 
 		ids[r.ID] = true
 	}
 	if len(ids)+len(l.unreadable) < total {
-		return fmt.Errorf("the lists have %d %s of %d (totalResults): save the other pages too", len(ids), kind, total)
+		return fmt.Errorf("the lists contain only %d %s of %d (totalResults); save the remaining pages too", len(ids), kind, total)
 	}
 	return nil
 }

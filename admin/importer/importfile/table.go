@@ -89,7 +89,7 @@ func normalizeHeader(header string) string {
 // spreadsheets use in Western locales.
 func (p *Plan) decode(file File) ([]byte, error) {
 	if bytes.HasPrefix(file.Content, []byte("PK\x03\x04")) || bytes.HasPrefix(file.Content, []byte("\xD0\xCF\x11\xE0")) {
-		return nil, errors.New("is a workbook or an archive: save the sheet as CSV")
+		return nil, errors.New("is a workbook or an archive; save the sheet as CSV")
 	}
 	content, err := textfile.Decode(file.Content)
 	if err != nil || utf8.Valid(content) {
@@ -102,7 +102,7 @@ func (p *Plan) decode(file File) ([]byte, error) {
 		}
 		decoded = append(decoded, line...)
 	}
-	p.addNote(Source{Where: file.Name}, "the file is not UTF-8 and was read as Windows-1252: if names look wrong, save it as UTF-8")
+	p.addNote(Source{Where: file.Name}, "the file is not UTF-8 and was read as Windows-1252; if names look wrong, save it as UTF-8")
 	return decoded, nil
 }
 
@@ -217,7 +217,7 @@ func (p *Plan) readTable(name string, content []byte) error {
 		}
 	}
 	if maxColumns == 0 {
-		return errors.New("there is no header with a column such as email, team or organization; name yours like --column email=Contact")
+		return errors.New("no header row with a column such as email, team or organization was found; map one with a flag such as --column email=Contact")
 	}
 	t := &table{file: name}
 	newRowReader := func() *csv.Reader {
@@ -249,10 +249,10 @@ func (p *Plan) readRows(t *table, r *csv.Reader) error {
 		case errors.Is(err, io.EOF):
 			return nil
 		case errors.Is(err, csv.ErrBareQuote):
-			p.reject(Source{Where: fmt.Sprint(t.file, ":", parseErr.StartLine)}, errors.New("a cell with a quotation mark must stand in quotation marks"))
+			p.reject(Source{Where: fmt.Sprint(t.file, ":", parseErr.StartLine)}, errors.New("a cell that contains a quotation mark must be enclosed in quotation marks"))
 			continue
 		case parseErr != nil: // the malformed cell may have consumed the following rows
-			return fmt.Errorf("line %d has a quotation mark that is not closed, or text behind it", parseErr.StartLine)
+			return fmt.Errorf("line %d has a quotation mark that is not closed, or text after a closing quotation mark", parseErr.StartLine)
 		case err != nil:
 			return err
 		}
@@ -261,7 +261,7 @@ func (p *Plan) readRows(t *table, r *csv.Reader) error {
 		switch {
 		case t.shouldSkip(cells):
 		case len(cells) > len(t.header) && slices.ContainsFunc(cells[len(t.header):], hasText):
-			p.reject(next.source(), errors.New("the row has more cells than the header: put a cell with a separator in quotation marks"))
+			p.reject(next.source(), errors.New("the row has more cells than the header; enclose cells that contain a separator in quotation marks"))
 		default:
 			if err := p.addRow(next); err != nil {
 				p.reject(next.source(), err)

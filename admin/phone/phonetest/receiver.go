@@ -20,7 +20,7 @@ func Receiver(secret string, handle func(phone.Message)) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, 4<<10))
 		if err != nil {
-			http.Error(w, "the body cannot be read", http.StatusBadRequest)
+			http.Error(w, "cannot read the request body", http.StatusBadRequest)
 			return
 		}
 		mac := hmac.New(sha256.New, key)
@@ -28,12 +28,12 @@ func Receiver(secret string, handle func(phone.Message)) http.Handler {
 		want := "v1," + base64.StdEncoding.EncodeToString(mac.Sum(nil))
 		timestamp, _ := strconv.ParseInt(r.Header.Get("webhook-timestamp"), 10, 64)
 		if !hmac.Equal([]byte(want), []byte(r.Header.Get("webhook-signature"))) || time.Since(time.Unix(timestamp, 0)).Abs() > 5*time.Minute {
-			http.Error(w, "the signature is not right", http.StatusUnauthorized)
+			http.Error(w, "invalid signature", http.StatusUnauthorized)
 			return
 		}
 		var m phone.Message
 		if err := json.Unmarshal(body, &m); err != nil || m.To == "" {
-			http.Error(w, "the message cannot be read", http.StatusBadRequest)
+			http.Error(w, "invalid message", http.StatusBadRequest)
 			return
 		}
 		handle(m)

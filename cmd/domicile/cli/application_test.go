@@ -12,7 +12,7 @@ import (
 func TestApp_createsUpdatesRotatesAndDeletes(t *testing.T) {
 	s := newShell(t)
 	if out := s.run("app", "list"); out != "No applications.\n" {
-		t.Fatalf("an empty list is %q", out)
+		t.Fatalf("output for an empty list: %q", out)
 	}
 	s.expectError(2, "--redirect-uri", "app", "create", "--name", "Billing")
 	s.expectError(1, "must be https", "app", "create", "--name", "Billing", "--redirect-uri", "http://billing.example/")
@@ -20,42 +20,42 @@ func TestApp_createsUpdatesRotatesAndDeletes(t *testing.T) {
 	s.runJSON(&created, "app", "create", "--name", "Billing", "--redirect-uri", "https://billing.example/callback",
 		"--post-logout-uri", "https://billing.example/")
 	if created.Secret == "" || created.Issuer != "https://us.example.com/oidc" {
-		t.Fatalf("made %+v", created)
+		t.Fatalf("created application: %+v", created)
 	}
 	if list := s.run("app", "list"); strings.Contains(list, string(created.Secret)) || !strings.Contains(list, "Billing  https://billing.example/callback") {
-		t.Fatalf("listed\n%s", list)
+		t.Fatalf("unexpected list output:\n%s", list)
 	}
 	s.runJSON(&changed, "app", "update", created.ID, "--backchannel-logout-uri", "https://billing.example/logout")
 	if changed.Name != "Billing" || len(changed.LogoutURIs) != 1 || changed.BackChannelURI == "" {
-		t.Fatalf("what no flag names has changed: %+v", changed)
+		t.Fatalf("update changed fields that were not specified: %+v", changed)
 	}
 	s.runJSON(&changed, "app", "update", created.ID, "--post-logout-uri", "https://new.example/")
 	if help := s.run("app", "update", "--help"); !slices.Equal(changed.LogoutURIs, []string{"https://new.example/"}) || !strings.Contains(help, "replaces those that are there") {
-		t.Fatalf("a list is %q after\n%s", changed.LogoutURIs, help)
+		t.Fatalf("logout URIs are %q, want them replaced as the help describes:\n%s", changed.LogoutURIs, help)
 	}
 	s.expectError(1, "initiate_login_uri", "app", "update", created.ID, "--default")
 	s.expectError(1, "must be https", "app", "update", created.ID, "--initiate-login-uri", "http://billing.example/login")
 	s.runJSON(&changed, "app", "update", created.ID, "--initiate-login-uri", "https://billing.example/login", "--default")
 	if !changed.Default || changed.InitiateURI != "https://billing.example/login" || changed.BackChannelURI == "" {
-		t.Fatalf("where signing in begins is %+v", changed)
+		t.Fatalf("after setting the initiate login URI: %+v", changed)
 	}
 	s.runJSON(&rotated, "app", "rotate-secret", created.ID)
 	if rotated.Secret == "" || rotated.Secret == created.Secret || !rotated.Rotating {
-		t.Fatalf("rotated %+v", rotated)
+		t.Fatalf("after rotate-secret: %+v", rotated)
 	}
 	s.expectError(1, "is not finished", "app", "rotate-secret", created.ID)
 	if out := s.run("app", "rotate-secret", created.ID, "--finish"); !regexp.MustCompile(`rotating +no`).MatchString(out) || strings.Contains(out, "client secret") {
-		t.Fatalf("finished\n%s", out)
+		t.Fatalf("output of rotate-secret --finish:\n%s", out)
 	}
 	if out := s.run("app", "get", created.ID); !strings.Contains(out, "https://billing.example/logout") || strings.Contains(out, "client secret") {
-		t.Fatalf("shown\n%s", out)
+		t.Fatalf("output of app get:\n%s", out)
 	}
 	s.run("app", "delete", created.ID)
 	s.expectError(1, "there is no application", "app", "get", created.ID)
 	var public api.CreatedApplication
 	s.runJSON(&public, "app", "create", "--name", "SPA", "--redirect-uri", "https://spa.example/", "--public")
 	if public.Secret != "" || !public.Public {
-		t.Fatalf("public %+v", public)
+		t.Fatalf("public application: %+v", public)
 	}
 }
 
@@ -66,15 +66,15 @@ func TestApp_setsTokenOptions(t *testing.T) {
 	var a api.CreatedApplication
 	s.runJSON(&a, append(create, "--public")...)
 	if a.Algorithm != "ES256" || a.RefreshTokens {
-		t.Fatalf("made %+v", a)
+		t.Fatalf("created application: %+v", a)
 	}
 	s.run("app", "update", a.ID, "--id-token-algorithm", "rs256", "--refresh-tokens")
 	s.runJSON(&a, "app", "update", a.ID, "--name", "Telephone")
 	if a.Algorithm != "RS256" || !a.RefreshTokens {
-		t.Fatalf("chosen %+v", a)
+		t.Fatalf("after setting the token options: %+v", a)
 	}
 	s.runJSON(&a, "app", "update", a.ID, "--id-token-algorithm", "ES256", "--refresh-tokens=false")
 	if a.Algorithm != "ES256" || a.RefreshTokens {
-		t.Fatalf("taken back %+v", a)
+		t.Fatalf("after resetting the token options: %+v", a)
 	}
 }

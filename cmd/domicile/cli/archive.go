@@ -35,7 +35,7 @@ func readArchive(cmd *cobra.Command, in io.Reader, handle func(part *api.Envelop
 		case len(line) == 0:
 			continue
 		case json.Unmarshal(line, &e) != nil || e.Format == 0:
-			return index, errors.Join(fmt.Errorf("line %d is damaged or cut off, or this is not the archive of an organization", n), lines.Err())
+			return index, errors.Join(fmt.Errorf("line %d is corrupt or truncated, or the file is not an organization archive", n), lines.Err())
 		case e.Kind != api.EnvelopePart:
 			return e, nil
 		}
@@ -47,7 +47,7 @@ func readArchive(cmd *cobra.Command, in io.Reader, handle func(part *api.Envelop
 			lastProgress = time.Now()
 		}
 	}
-	return index, errors.Join(errors.New("the archive ends before its index: it is cut off, or not an archive"), lines.Err())
+	return index, errors.Join(errors.New("the archive has no index; the file is truncated or is not an archive"), lines.Err())
 }
 
 // callForOrganization runs an API operation on the organization with the given ID.

@@ -18,23 +18,22 @@ import (
 	"domicile/internal/seal"
 )
 
-const noBackups = "There are no backups yet."
+const noBackups = "No backups yet."
 
 func newBackupCommand() *cobra.Command {
 	t := new(target)
-	return newCommandGroup("backup", "Encrypted backups of a region", t,
+	return newCommandGroup("backup", "Manage encrypted backups of a region", t,
 		newBackupCreateCommand(t), newBackupNowCommand(t), newBackupListCommand(t), newBackupGetCommand(t), newBackupVerifyCommand(t),
 		newShowCommand(resource[api.LastBackup]{target: t, extraRows: warningRows}, "last", api.Do.GetLastBackup,
-			"Show when and by whom the region was last backed up, and the size of the backup"),
+			"Show the time, creator and size of the region's last backup"),
 		newBackupProbeCommand(t), newBackupStartOverCommand(t))
 }
 
 // backupWarnings maps the codes of api.BackupWarning to messages.
 var backupWarnings = map[string]string{
-	api.BackupOnDataVolume:         backup.DataVolumeWarning,
-	string(backup.ReasonUnchecked): "backups are stopped, because the leader cannot check the backup location: run domicile backup probe there",
-	string(backup.ReasonEarlierBackups): "backups are stopped, because the location has backups of an earlier region: " +
-		"restore that with domicile restore, or go on without it with domicile backup start-over",
+	api.BackupOnDataVolume:              backup.DataVolumeWarning,
+	string(backup.ReasonUnchecked):      "backups are stopped because the leader cannot check the backup location; run domicile backup probe on the leader",
+	string(backup.ReasonEarlierBackups): "backups are stopped because the backup location contains backups of an earlier region; restore that region with domicile restore, or continue without its data with domicile backup start-over",
 }
 
 func warningRows(last *api.LastBackup) (rows [][]string) {
@@ -46,8 +45,8 @@ func warningRows(last *api.LastBackup) (rows [][]string) {
 
 func newBackupListCommand(t *target) *cobra.Command {
 	n := resource[api.Backup]{target: t, columns: "TAKEN taken_at, NAME name", emptyText: noBackups}
-	cmd := newListCommand(n, "list", api.Do.ListBackups, "List the backups that the region keeps by schedule, newest first")
-	cmd.Long = cmd.Short + ". With --config it reads the backup location itself,\nalso while the region is down, and shows what each backup is of."
+	cmd := newListCommand(n, "list", api.Do.ListBackups, "List the region's scheduled backups, newest first")
+	cmd.Long = cmd.Short + ". With --config, the command reads the backup location directly,\nwhich works even if the region is down, and also shows what each backup contains."
 	file := cmd.Flags().String("config", "", configUsage)
 	listFromRegion := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -64,15 +63,12 @@ func newBackupCreateCommand(t *target) *cobra.Command {
 	var file, keyring string
 	cmd := &cobra.Command{
 		Use: "create", Short: "Write an encrypted backup of a running region to a file", Args: ValidateArgs(cobra.NoArgs),
-		Long: "Writes an encrypted backup with every change that was acknowledged before. The file appears under its name once it\n" +
-			"is complete and on disk, and replaces an older one. With --keyring it is verified first. --out - writes to\n" +
-			"standard output, and a pipe or device gets the backup as it arrives: it is good where the exit status is 0. Keep it\n" +
-			"apart from the key ring, and keep the key ring: without it nobody opens the backup.",
+		Long: "Writes an encrypted backup that includes every change acknowledged so far. The file is created, or an existing one\nreplaced, only after the backup is complete and on disk. With --keyring, the backup is verified first.\nWith --out -, the backup is written to standard output. A pipe or device receives the backup as it is downloaded,\nso use it only if the exit status is 0.\nStore the backup separately from the keyring, and do not lose the keyring: the backup cannot be decrypted without it.",
 		Example: "domicile backup create --out us.backup --keyring keyring.json\n" +
 			"domicile backup create --out - | ssh store 'cat >us.backup'",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if file == "" {
-				return Usagef("say where to: --out FILE")
+				return Usagef("--out FILE is required")
 			}
 			var ring *seal.Keyring
 			if keyring != "" {
@@ -99,12 +95,12 @@ func newBackupCreateCommand(t *target) *cobra.Command {
 				return t.print(messages, report, report.table())
 			}
 			return t.print(messages, map[string]any{"file": file, "size": size, "verified": false}, table{rows: [][]string{
-				{"file", file}, {"size", formatBytes(size)}, {"verified", "no: give --keyring, or run domicile backup verify"},
+				{"file", file}, {"size", formatBytes(size)}, {"verified", "no; pass --keyring or run domicile backup verify"},
 			}})
 		},
 	}
-	cmd.Flags().StringVar(&file, "out", "", "file to write (mode 0600), - for standard output")
-	cmd.Flags().StringVar(&keyring, "keyring", "", "the region's key ring file, to verify what was written")
+	cmd.Flags().StringVar(&file, "out", "", "output file (mode 0600), or - for standard output")
+	cmd.Flags().StringVar(&keyring, "keyring", "", "the region's keyring file, used to verify the backup")
 	return cmd
 }
 
@@ -126,7 +122,7 @@ func (c *client) downloadBackup(ctx context.Context, w io.Writer, ring *seal.Key
 		summary = &verified
 	}
 	if _, err := io.Copy(io.Discard, copied); err != nil {
-		return 0, nil, fmt.Errorf("the backup was cut off after %d bytes: %w", counter.size, err)
+		return 0, nil, fmt.Errorf("the download of the backup was interrupted after %d bytes: %w", counter.size, err)
 	}
 	return counter.size, summary, nil
 }
@@ -147,15 +143,13 @@ func (c *countingReader) Read(p []byte) (int, error) {
 func newBackupVerifyCommand(t *target) *cobra.Command {
 	var keyring, file string
 	cmd := &cobra.Command{
-		Use: "verify FILE|NAME|TIME|latest", Short: "Prove that a backup restores, and say what is in it", Args: ValidateArgs(cobra.ExactArgs(1)),
-		Long: "Reads a backup to its end, - for standard input, and restores it into memory, without a running region. It takes the\n" +
-			"memory that a node of the region takes. With --keyring the backup is a file. With --config it is in the backup location,\n" +
-			"and a time selects the last one before it.",
+		Use: "verify FILE|NAME|TIME|latest", Short: "Verify that a backup can be restored, and summarize its contents", Args: ValidateArgs(cobra.ExactArgs(1)),
+		Long: "Reads a whole backup and restores it into memory. This does not need a running region, but uses as much memory as\na node of the region. With --keyring, the argument is a file, or - for standard input. With --config, it selects a\nbackup in the backup location; a time selects the last backup before that time.",
 		Example: "domicile backup verify us.backup --keyring keyring.json\n" +
 			"domicile backup verify latest --config /etc/domicile/domicile.yaml",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if (keyring == "") == (file == "") {
-				return Usagef("say --keyring FILE for a file, or --config FILE for a backup in the backup location")
+				return Usagef("specify either --keyring FILE to verify a file, or --config FILE to verify a backup in the backup location")
 			}
 			if file != "" {
 				return verifyBackupInLocation(cmd, t, file, args[0])
@@ -178,7 +172,7 @@ func newBackupVerifyCommand(t *target) *cobra.Command {
 			return t.print(cmd.OutOrStdout(), report, report.table())
 		},
 	}
-	cmd.Flags().StringVar(&keyring, "keyring", "", "the region's key ring file")
+	cmd.Flags().StringVar(&keyring, "keyring", "", "the region's keyring file")
 	cmd.Flags().StringVar(&file, "config", "", configUsage)
 	return cmd
 }

@@ -27,11 +27,11 @@ type backupLocation struct {
 	keyring *seal.Keyring
 }
 
-const configUsage = "configuration `file` of a node, which names the backup location"
+const configUsage = "node configuration `file` that specifies the backup location"
 
 func openBackupLocation(ctx context.Context, file string) (backupLocation, error) {
 	if file == "" {
-		return backupLocation{}, Usagef("say which backup location: --config FILE")
+		return backupLocation{}, Usagef("--config FILE is required to find the backup location")
 	}
 	cfg, err := config.Load(file)
 	if err != nil {
@@ -158,13 +158,11 @@ func newBackupGetCommand(t *target) *cobra.Command {
 	var file, out string
 	cmd := &cobra.Command{
 		Use: "get NAME|TIME|latest", Short: "Copy a backup from the backup location to a file", Args: ValidateArgs(cobra.ExactArgs(1)),
-		Long: "Copies a backup from the directory or bucket that a node's configuration names, also while the region is down. A time selects\n" +
-			"the last backup before it. The backup is verified on the way, which takes the memory of a node, and the file appears\n" +
-			"only if it is good. --out - writes to standard output: the backup is good if the exit status is 0.",
+		Long:    "Copies a backup from the directory or bucket in a node's configuration. This works even if the region is down.\nA time selects the last backup before that time. The backup is verified while it is copied, which uses as much\nmemory as a node, and the file is created only if the backup is valid. With --out -, the backup is written to\nstandard output; use it only if the exit status is 0.",
 		Example: "domicile backup get latest --config /etc/domicile/domicile.yaml --out us.backup",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if out == "" {
-				return Usagef("say where to: --out FILE")
+				return Usagef("--out FILE is required")
 			}
 			l, err := openBackupLocation(cmd.Context(), file)
 			if err != nil {
@@ -187,7 +185,7 @@ func newBackupGetCommand(t *target) *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&file, "config", "", configUsage)
-	cmd.Flags().StringVar(&out, "out", "", "file to write (mode 0600), - for standard output")
+	cmd.Flags().StringVar(&out, "out", "", "output file (mode 0600), or - for standard output")
 	return cmd
 }
 
@@ -212,7 +210,7 @@ func newBackupProbeCommand(t *target) *cobra.Command {
 	var file string
 	cmd := &cobra.Command{
 		Use: "probe", Short: "Write, read and delete a small file in the backup location", Args: ValidateArgs(cobra.NoArgs),
-		Long: "Proves that this machine can list, write, read and delete in the backup location. Run it as the service's user on every node.",
+		Long: "Checks that this machine can list, write, read and delete files in the backup location. Run it on every node, as\nthe user that runs the service.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			l, err := openBackupLocation(cmd.Context(), file)
 			if err != nil {
@@ -241,11 +239,8 @@ func newBackupStartOverCommand(t *target) *cobra.Command {
 	var file string
 	var yes bool
 	cmd := &cobra.Command{
-		Use: "start-over", Short: "Let an empty region start although the location has backups, and keep those forever", Args: ValidateArgs(cobra.NoArgs),
-		Long: "Nodes without data do not bootstrap while the backup location has backups of their cluster. To get the data back, use\n" +
-			"domicile restore. Use this command only to go on WITHOUT that data. It writes a .keep file beside each backup, which is then\n" +
-			"never deleted and stops nothing. Waiting nodes bootstrap within seconds. Their backups have no such file, so the next loss\n" +
-			"of all disks stops the nodes again.",
+		Use: "start-over", Short: "Allow an empty region to start despite existing backups, and keep those backups forever", Args: ValidateArgs(cobra.NoArgs),
+		Long: "Nodes without data do not bootstrap while the backup location contains backups of their cluster. To recover the\ndata, use domicile restore. Use this command only to continue WITHOUT that data. It writes a .keep file next to\neach backup. Such backups are never deleted and no longer block bootstrapping, so waiting nodes start within\nseconds. New backups have no .keep file, so the protection applies again if all disks are lost later.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			l, err := openBackupLocation(cmd.Context(), file)
 			if err != nil {
@@ -265,9 +260,9 @@ func newBackupStartOverCommand(t *target) *cobra.Command {
 			case err != nil:
 				return err
 			case len(kept) == 0:
-				return t.PrintResult(cmd.OutOrStdout(), "%s has no backup that stops an empty region; nothing was changed", l.store.Location)
+				return t.PrintResult(cmd.OutOrStdout(), "%s contains no backup that blocks an empty region; nothing was changed", l.store.Location)
 			}
-			return t.PrintResult(cmd.OutOrStdout(), "the backups up to %s are kept forever, and an empty region may start", kept[0].Name)
+			return t.PrintResult(cmd.OutOrStdout(), "all backups up to %s will be kept forever; an empty region can now start", kept[0].Name)
 		},
 	}
 	cmd.Flags().StringVar(&file, "config", "", configUsage)
@@ -276,12 +271,12 @@ func newBackupStartOverCommand(t *target) *cobra.Command {
 }
 
 func confirmStartOver(cmd *cobra.Command, l backupLocation, backups []backup.Backup, yes bool) error {
-	cmd.PrintErrf("Backups in %s: %d, the newest is %s. The new region will have NONE of their data.\n", l.store.Location, len(backups), backups[0].Name)
+	cmd.PrintErrf("Backups in %s: %d (newest: %s). The new region will have NONE of their data.\n", l.store.Location, len(backups), backups[0].Name)
 	switch {
 	case yes:
 		return nil
 	case !isInteractive(cmd):
-		return Usagef("nothing was changed; to go on without being asked, add --yes")
+		return Usagef("nothing was changed; add --yes to continue without confirmation")
 	}
 	return promptYesNo(cmd, "Start over with an empty region?")
 }

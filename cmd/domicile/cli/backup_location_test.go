@@ -99,7 +99,7 @@ func TestRestore_rejectsLatestBackupFromEmptyRegion(t *testing.T) {
 	n.expect(0, warning, "backup", "get", "latest", "--out", n.path("copy"))
 	n.expect(1, "nothing was restored.*--from "+real, "restore", "--from", "latest")
 	if _, err := os.Stat(n.path("data")); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("the refused restore left a directory: %v", err)
+		t.Errorf("the rejected restore created a data directory: %v", err)
 	}
 	n.expect(0, `^file +`+real+`.*seq +6\n`, "restore", "--from", "2026-12-22T20:30:00Z")
 	n.expect(1, "is not empty", "restore", "--from", empty)
@@ -126,7 +126,7 @@ func TestBackupLocation_rejectsInvalidUsageAndCorruptBackups(t *testing.T) {
 	n.expect(1, name, "restore", "--from", "latest")
 	for _, leftover := range []string{"copy", "data"} {
 		if _, err := os.Stat(n.path(leftover)); !errors.Is(err, os.ErrNotExist) {
-			t.Errorf("a damaged backup left %s: %v", leftover, err)
+			t.Errorf("a corrupt backup left %s behind: %v", leftover, err)
 		}
 	}
 }
@@ -188,7 +188,7 @@ func TestClient_printsReasonWhileRetrying(t *testing.T) {
 	defer cancel()
 	err := s.runAndWatch(ctx, busy, "waiting: the backup is still being read", cancel, "org", "restore", "acme", "--from", "any", "--dry-run")
 	if !errors.Is(err, context.Canceled) {
-		t.Errorf("the command did not give its reason: %v", err)
+		t.Errorf("the command did not print why it is waiting: %v", err)
 	}
 }
 
@@ -206,7 +206,7 @@ func TestBackupNow_showsProgressAndLateErrors(t *testing.T) {
 		t.Errorf("progress: %v; result: %v", progressSeen.Err(), err)
 	}
 	if files, _ := filepath.Glob(filepath.Join(dir, "us-*")); len(files) > 0 {
-		t.Errorf("left %q", files)
+		t.Errorf("files left behind: %q", files)
 	}
 }
 
@@ -215,7 +215,7 @@ func FuzzFollowBackup(f *testing.F) {
 	f.Add(`{"size":1}`)
 	f.Fuzz(func(t *testing.T, body string) {
 		if last, err := followBackup(strings.NewReader(body), io.Discard); err == nil && (last.Backup == nil || last.Error != "") {
-			t.Errorf("%q counts as a complete backup", body)
+			t.Errorf("%q was accepted as a complete backup", body)
 		}
 	})
 }
@@ -253,7 +253,7 @@ func TestManual_scriptListsRevocationsSinceBackup(t *testing.T) {
 	}
 	script := regexp.MustCompile("(?s)```sh\nsince=\\S+(.*?)```").FindSubmatch(manual)
 	if script == nil {
-		t.Fatal("the manual has no script")
+		t.Fatal("script not found in docs/backup.md")
 	}
 	shell := exec.CommandContext(t.Context(), "sh", "-ec", "since="+since.UTC().Format(time.RFC3339)+string(script[1]))
 	shell.Dir = dir

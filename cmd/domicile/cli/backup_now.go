@@ -16,7 +16,7 @@ func newBackupNowCommand(t *target) *cobra.Command {
 	o := api.Do.CreateBackup
 	return &cobra.Command{
 		Use: "now", Short: "Write a backup to the backup location now", Args: ValidateArgs(cobra.NoArgs),
-		Long: "Has a node write a backup to the directory or bucket in backup.to, and read it back. It expires like a scheduled one.",
+		Long: "Makes a node write a backup to the directory or bucket set in backup.to, and verify it by reading it back.\nThe backup expires like a scheduled backup.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c, err := t.client()
 			if err != nil {
@@ -52,7 +52,7 @@ func followBackup(body io.Reader, progress io.Writer) (api.BackupProgress, error
 		var line api.BackupProgress
 		switch err := lines.Decode(&line); {
 		case err != nil:
-			return line, fmt.Errorf("the response was cut off; see domicile backup list for whether the backup exists: %w", err)
+			return line, fmt.Errorf("the response was interrupted; run domicile backup list to check whether the backup was created: %w", err)
 		case line.Error != "":
 			return line, errors.New(sanitize(line.Error))
 		case line.Backup != nil:

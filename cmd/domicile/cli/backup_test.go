@@ -46,14 +46,14 @@ func TestBackupCreate_writesFileOnlyOnSuccess(t *testing.T) {
 	}
 	s.expectError(1, "no backup file", "backup", "create", "--out", file, "--keyring", ring)
 	if after, err := os.Stat(file); err != nil || after.ModTime() != info.ModTime() {
-		t.Error("a backup that does not verify replaced an older one")
+		t.Error("a backup that failed verification replaced the existing file")
 	}
 	checkOnlyFile("us.backup")
 
 	s.expectError(2, "--out FILE", "backup", "create")
 	s.expectError(1, "no such file", "backup", "create", "--out", filepath.Join(dir, "nowhere", "us.backup"))
 	if _, errMsg, code := s.runRaw("", "backup", "create", "--out", file, "--url", s.url, "--token-file", writeFile(t, "token", "wrong")); code != 1 {
-		t.Errorf("an outsider got a backup: %d %s", code, errMsg)
+		t.Errorf("backup with an invalid token: exit %d %s, want 1", code, errMsg)
 	}
 	checkOnlyFile("us.backup")
 }
@@ -76,12 +76,12 @@ func TestBackupVerify_rejectsInvalidInput(t *testing.T) {
 		s.expectError(test.code, test.wantErr, append([]string{"backup", "verify"}, test.args...)...)
 	}
 	if _, errMsg, code := s.runRaw("", "restore", "--config", file); code != 2 {
-		t.Errorf("restore of nothing: %d %s", code, errMsg)
+		t.Errorf("restore without a source: exit %d %s", code, errMsg)
 	}
 	if _, errMsg, code := s.runRaw("", "restore", "--config", file, "--backup", file, "--from-data", t.TempDir()); code != 2 {
-		t.Errorf("restore from two things: %d %s", code, errMsg)
+		t.Errorf("restore with two sources: exit %d %s", code, errMsg)
 	}
 	if _, errMsg, code := s.runRaw("", "restore", "--config", file, "--backup", file); code != 1 {
-		t.Errorf("restore with a broken configuration: %d %s", code, errMsg)
+		t.Errorf("restore with an invalid configuration: exit %d %s", code, errMsg)
 	}
 }

@@ -15,10 +15,10 @@ import (
 func newBrandCommand() *cobra.Command {
 	t, do := new(target), api.Do
 	n := resource[api.Brand]{target: t, firstRows: "name, logo", extraRows: logoRow}
-	return newCommandGroup("brand", "An organization's name, logo and color on its pages and mails", t,
+	return newCommandGroup("brand", "Manage the name, logo and color on an organization's pages and emails", t,
 		newShowCommand(n, "get", do.GetBrand, "Show an organization's brand"),
 		newBrandSetCommand(n),
-		newActionCommand(t, "delete", do.DeleteBrand, "Delete an organization's brand, with its logo", "Organization %s has the region's brand."))
+		newActionCommand(t, "delete", do.DeleteBrand, "Delete an organization's brand, including its logo", "Organization %s now uses the region's brand."))
 }
 
 // logoRow returns a table row with the format and size of the logo. The image itself appears only in JSON output.
@@ -29,7 +29,7 @@ func logoRow(b *api.Brand) [][]string {
 	}
 	summary := fmt.Sprintf("%s, %d bytes", format, base64.RawStdEncoding.DecodedLen(len(strings.TrimRight(encoded, "="))))
 	if format == "image/svg+xml" {
-		summary += "; not in mails, which need PNG or JPEG"
+		summary += "; not shown in emails, which require PNG or JPEG"
 	}
 	return [][]string{{"logo", summary}}
 }
@@ -37,11 +37,11 @@ func logoRow(b *api.Brand) [][]string {
 func newBrandSetCommand(n resource[api.Brand]) *cobra.Command {
 	o := api.Do.UpdateBrand.Spec
 	cmd := &cobra.Command{
-		Use: usageLine("set", o), Short: `Change an organization's brand; what no flag names stays, and "" removes`, Args: ValidateArgs(cobra.ExactArgs(1)),
+		Use: usageLine("set", o), Short: `Update an organization's brand; only the specified fields change, and "" clears a field`, Args: ValidateArgs(cobra.ExactArgs(1)),
 		Example: `domicile brand set acme --name "Harbour Cloud" --logo harbour.png --color 7a1fa2`,
 	}
 	fields := addFieldFlags(cmd, o.In)
-	logo := cmd.Flags().String("logo", "", "PNG, JPEG or SVG `file` of up to 256 KiB; - for standard input")
+	logo := cmd.Flags().String("logo", "", "PNG, JPEG or SVG `file` of up to 256 KiB, or - for standard input")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		body, err := fields.body(cmd)
 		if err == nil && cmd.Flags().Changed("logo") {
@@ -51,7 +51,7 @@ func newBrandSetCommand(n resource[api.Brand]) *cobra.Command {
 		case err != nil:
 			return err
 		case len(body) == 0:
-			return Usagef("say what to change; see %s --help", cmd.CommandPath())
+			return Usagef("nothing to update; specify at least one flag (see %s --help)", cmd.CommandPath())
 		}
 		return n.show(cmd, o, args, body)
 	}
@@ -65,7 +65,7 @@ func readLogo(path string, stdin io.Reader) (string, error) {
 	case path == "":
 		return "", nil
 	case strings.Contains(path, "://"):
-		return "", Usagef("--logo must be a file: download it first")
+		return "", Usagef("--logo must be a file, not a URL; download the image first")
 	}
 	file, err := openFileOrStdin(path, stdin)
 	if err != nil {
@@ -74,7 +74,7 @@ func readLogo(path string, stdin io.Reader) (string, error) {
 	defer file.Close()
 	content, err := io.ReadAll(io.LimitReader(file, ui.MaxLogo+1))
 	if err == nil && len(content) == 0 {
-		err = fmt.Errorf("the logo %s is empty", path)
+		err = fmt.Errorf("logo file %s is empty", path)
 	}
 	return base64.StdEncoding.EncodeToString(content), err
 }

@@ -16,12 +16,12 @@ func TestBrand_setsExportsAndDeletes(t *testing.T) {
 	s.run("org", "create", "acme")
 	set := s.run("brand", "set", "acme", "--name", "Harbour", "--color", "RGB(122, 31, 162)", "--logo", writeFile(t, "logo.png", svg))
 	if !strings.Contains(set, "#7a1fa2") || !strings.Contains(set, "image/svg+xml, 41 bytes") || strings.Contains(set, "base64") {
-		t.Errorf("set\n%s", set)
+		t.Errorf("output of brand set:\n%s", set)
 	}
 	out := filepath.Join(t.TempDir(), "export")
 	s.run("org", "export", "acme", "--out", out)
 	if file, err := os.ReadFile(filepath.Join(out, "brand.json")); err != nil || !strings.Contains(string(file), base64.StdEncoding.EncodeToString([]byte(svg))) {
-		t.Errorf("the export has %s: %v", file, err)
+		t.Errorf("exported brand.json lacks the logo: %s (%v)", file, err)
 	}
 	s.expectError(1, "256 KiB", "brand", "set", "acme", "--logo", writeFile(t, "photo.jpg", strings.Repeat("x", 3<<20)))
 	s.expectError(1, "is empty", "brand", "set", "acme", "--logo", writeFile(t, "empty.png", ""))
@@ -29,10 +29,10 @@ func TestBrand_setsExportsAndDeletes(t *testing.T) {
 	s.expectError(2, "say what to change", "brand", "set", "acme")
 	var brand, afterDelete api.Brand
 	if s.runJSON(&brand, "brand", "set", "acme", "--logo", ""); brand.BrandFields != (api.BrandFields{Name: "Harbour", Color: "#7a1fa2"}) {
-		t.Errorf("without the logo: %+v", brand)
+		t.Errorf("after removing the logo: %+v", brand)
 	}
 	s.run("brand", "delete", "acme", "--yes")
 	if s.runJSON(&afterDelete, "brand", "get", "acme"); afterDelete != (api.Brand{}) {
-		t.Errorf("deleted: %+v", afterDelete)
+		t.Errorf("after brand delete: %+v", afterDelete)
 	}
 }

@@ -25,16 +25,14 @@ type orgTransfer struct {
 func newOrgMoveCommand(t *target) *cobra.Command {
 	return newTransferCommand(t, (*orgTransfer).move, &cobra.Command{
 		Use: "move ORGANIZATION", Short: "Move an organization to another cluster or region",
-		Long: "The first run asks the organization's owners for their consent, and exits with 1. Once they have given it, the next run copies the\n" +
-			"organization while it keeps working, stops its writes, copies what changed meanwhile, and deletes it here.\n" +
-			"Run the command again if it was interrupted: it continues.",
+		Long:    "The first run requests consent from the organization's owners and exits with status 1. After they have consented,\nthe next run copies the organization while it stays in use, blocks writes to it, copies the remaining changes, and\ndeletes it from this cluster. If the command is interrupted, run it again to resume.",
 		Example: "domicile org move acme --to-url https://eu.example.com --to-token-file eu-token",
 	})
 }
 
 func newOrgCopyCommand(t *target) *cobra.Command {
 	return newTransferCommand(t, (*orgTransfer).copy, &cobra.Command{
-		Use: "copy ORGANIZATION", Short: "Copy an organization to a test region, without secrets, webhooks, logs, and people's names and addresses",
+		Use: "copy ORGANIZATION", Short: "Copy an organization to a test region, omitting secrets, webhooks, logs, and users' names and email addresses",
 		Example: "domicile org copy acme --to-url https://test.example.com --to-token-file test-token",
 	})
 }
@@ -43,9 +41,9 @@ func newOrgCopyCommand(t *target) *cobra.Command {
 // connects to both clusters and calls run.
 func newTransferCommand(t *target, run func(*orgTransfer, context.Context) error, cmd *cobra.Command) *cobra.Command {
 	c, dst := &orgTransfer{target: t, cmd: cmd}, new(target)
-	cmd.Flags().StringVar(&dst.url, "to-url", "", "address of the other cluster")
-	cmd.Flags().StringVar(&dst.tokenFile, "to-token-file", "", "file with the operator's token of the other cluster")
-	cmd.Flags().StringVar(&dst.region, "to-region", "", "with --dev: which of its regions is the other cluster")
+	cmd.Flags().StringVar(&dst.url, "to-url", "", "URL of the destination cluster")
+	cmd.Flags().StringVar(&dst.tokenFile, "to-token-file", "", "file that contains the operator token of the destination cluster")
+	cmd.Flags().StringVar(&dst.region, "to-region", "", "with --dev, the destination region")
 	cmd.Flags().StringVar(&c.slug, "slug", "", slugUsage)
 	cmd.Args = ValidateArgs(cobra.ExactArgs(1))
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
@@ -53,10 +51,10 @@ func newTransferCommand(t *target, run func(*orgTransfer, context.Context) error
 			dst.dev = t.dev
 		}
 		if dst.dev == "" && (dst.url == "" || dst.tokenFile == "") {
-			return Usagef("say where to: --to-url and --to-token-file, or with --dev: --to-region")
+			return Usagef("specify the destination with --to-url and --to-token-file, or with --to-region if you use --dev")
 		}
 		if c.to, err = dst.client(); err != nil {
-			return fmt.Errorf("the other cluster: %w", err)
+			return fmt.Errorf("destination cluster: %w", err)
 		}
 		if c.from, c.id, err = t.organization(cmd, args[0]); err != nil {
 			return err
@@ -65,7 +63,7 @@ func newTransferCommand(t *target, run func(*orgTransfer, context.Context) error
 		c.from.enableBulkMode()
 		c.to.enableBulkMode()
 		if c.destination, err = callForOrganization(cmd.Context(), c.to, api.Do.GetDestination, "", nil); err != nil {
-			return fmt.Errorf("the other cluster: %w", err)
+			return fmt.Errorf("destination cluster: %w", err)
 		}
 		return run(c, cmd.Context())
 	}
@@ -94,24 +92,24 @@ func (c *orgTransfer) move(ctx context.Context) error {
 		return c.print(c.cmd.OutOrStdout(), &move, moveTable(&move))
 	case "requested":
 		return errors.Join(c.print(c.cmd.OutOrStdout(), &move, moveTable(&move)),
-			errors.New("nothing has moved yet: an owner has to consent, under Hosting region in the console; then run this command again"))
+			errors.New("the move is waiting for consent; ask an owner to consent under Hosting region in the console, then run this command again"))
 	case "consented":
-		c.cmd.PrintErrln("Copying while the organization keeps working")
+		c.cmd.PrintErrln("Copying the organization while it stays in use")
 		if _, err := c.copyAndImport(ctx, api.ArchiveOrder{}); err != nil {
 			return err
 		}
-		c.cmd.PrintErrln("Copying what changed meanwhile")
+		c.cmd.PrintErrln("Copying recent changes")
 		if _, err := c.copyParts(ctx, api.ArchiveOrder{}); err != nil {
 			return err
 		}
 	}
-	c.cmd.PrintErrln("Stopping writes, and copying the rest")
+	c.cmd.PrintErrln("Blocking writes and copying the remaining changes")
 	start := time.Now()
 	arrival, err := c.switchOver(ctx)
 	if err != nil {
-		return fmt.Errorf("%w\nThe organization may be frozen. Run this command again; or, if it is not in the other cluster: domicile move unfreeze %s", err, c.id)
+		return fmt.Errorf("%w\nThe organization may be frozen. Run this command again. Alternatively, if the organization is not in the destination cluster, run: domicile move unfreeze %s", err, c.id)
 	}
-	c.cmd.PrintErrf("Moved; the last step took %.1f s\n", time.Since(start).Seconds())
+	c.cmd.PrintErrf("Move complete; the last step took %.1f s\n", time.Since(start).Seconds())
 	return c.printArrival(c.cmd, &arrival)
 }
 
@@ -123,7 +121,7 @@ func (c *orgTransfer) switchOver(ctx context.Context) (api.Arrival, error) {
 	switch {
 	case err != nil:
 	case arrival.Receipt == nil:
-		err = errors.New("somebody unfroze the organization meanwhile")
+		err = errors.New("the organization was unfrozen during the move")
 	default:
 		_, err = callForOrganization(ctx, c.from, api.Do.FinishMove, c.id, arrival.Receipt)
 	}
@@ -138,7 +136,7 @@ func (c *orgTransfer) copyAndImport(ctx context.Context, order api.ArchiveOrder)
 	}
 	arrival, err := callForOrganization(ctx, c.to, api.Do.ImportArchive, "", api.Import{Index: index, Slug: c.slug})
 	if err != nil {
-		return arrival, fmt.Errorf("the other cluster: %w", err)
+		return arrival, fmt.Errorf("destination cluster: %w", err)
 	}
 	return arrival, nil
 }

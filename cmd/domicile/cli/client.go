@@ -44,10 +44,10 @@ type target struct {
 func (t *target) addFlags(cmd *cobra.Command) {
 	t.progress = &progressWriter{stderr: cmd.ErrOrStderr}
 	f := cmd.PersistentFlags()
-	f.StringVar(&t.url, "url", "", "the region's address, https://us.example.com (env DOMICILE_URL)")
-	f.StringVar(&t.tokenFile, "token-file", "", "file with the operator's token (env DOMICILE_TOKEN_FILE)")
-	f.StringVar(&t.dev, "dev", "", "`directory` of a running domicile dev, in place of --url and --token-file")
-	f.StringVar(&t.region, "region", "", "with --dev: which of its regions (the first when not given)")
+	f.StringVar(&t.url, "url", "", "URL of the region, for example https://us.example.com (env DOMICILE_URL)")
+	f.StringVar(&t.tokenFile, "token-file", "", "file that contains the operator token (env DOMICILE_TOKEN_FILE)")
+	f.StringVar(&t.dev, "dev", "", "data `directory` of a running domicile dev; replaces --url and --token-file")
+	f.StringVar(&t.region, "region", "", "with --dev, the region to use (default: the first region)")
 	t.AddFlag(cmd)
 }
 
@@ -64,20 +64,20 @@ func (t *target) client() (*client, error) {
 func (t *target) resolve() (*client, error) {
 	if t.dev != "" {
 		if t.url != "" || t.tokenFile != "" {
-			return nil, Usagef("--dev stands in place of --url and --token-file")
+			return nil, Usagef("--dev cannot be combined with --url or --token-file")
 		}
 		return t.devClient()
 	}
 	if t.region != "" {
-		return nil, Usagef("--region goes with --dev")
+		return nil, Usagef("--region requires --dev")
 	}
 	address, file := cmp.Or(t.url, os.Getenv("DOMICILE_URL")), cmp.Or(t.tokenFile, os.Getenv("DOMICILE_TOKEN_FILE"))
 	if address == "" || file == "" {
-		return nil, Usagef("say which region: --url and --token-file (or DOMICILE_URL and DOMICILE_TOKEN_FILE), or --dev DIR")
+		return nil, Usagef("specify a region with --url and --token-file (or DOMICILE_URL and DOMICILE_TOKEN_FILE), or with --dev DIR")
 	}
 	address, err := text.ParseURL(address)
 	if base, parseErr := url.Parse(address); err != nil || parseErr != nil || base.Host == "" || base.Scheme != "https" && base.Scheme != "http" {
-		return nil, Usagef("--url must look like https://us.example.com")
+		return nil, Usagef("--url must be a URL such as https://us.example.com")
 	}
 	token, err := seal.ReadTokenFile(file)
 	if err != nil {
@@ -85,7 +85,7 @@ func (t *target) resolve() (*client, error) {
 	}
 	credential, _ := text.ParseCredential(token.Reveal())
 	if strings.ContainsFunc(credential, unicode.IsSpace) {
-		return nil, fmt.Errorf("%s has several words: it must hold the token alone", file)
+		return nil, fmt.Errorf("%s contains more than one word; it must contain only the token", file)
 	}
 	return newClient(strings.TrimSuffix(strings.TrimRight(address, "/"), "/api/v1"), seal.NewSecret(credential)), nil
 }
@@ -112,7 +112,7 @@ func (t *target) devClient() (*client, error) {
 		}
 		known = append(known, region.ID)
 	}
-	return nil, Usagef("the dev installation has no region %q, only %s", t.region, strings.Join(known, ", "))
+	return nil, Usagef("the development environment has no region %q; available regions: %s", t.region, strings.Join(known, ", "))
 }
 
 // client calls the administration API of one region.
@@ -241,13 +241,13 @@ func (c *client) newRequest(ctx context.Context, method, path string, in any) (*
 	if in != nil {
 		data, err := json.Marshal(in)
 		if err != nil {
-			return nil, fmt.Errorf("write the request: %w", err)
+			return nil, fmt.Errorf("build the request: %w", err)
 		}
 		body = bytes.NewReader(data)
 	}
 	req, err := http.NewRequestWithContext(ctx, method, c.base+path, body)
 	if err != nil {
-		return nil, fmt.Errorf("write the request: %w", err)
+		return nil, fmt.Errorf("build the request: %w", err)
 	}
 	req.Header.Set("Authorization", "Bearer "+c.token.Reveal())
 	if in != nil {
@@ -268,7 +268,7 @@ func (c *client) callOnce(ctx context.Context, method, path string, in, out any)
 	defer resp.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxResponseSize))
 	if err != nil {
-		return fmt.Errorf("read the answer: %w", err)
+		return fmt.Errorf("read the response: %w", err)
 	}
 	if resp.StatusCode >= http.StatusMultipleChoices {
 		return parseErrorResponse(resp, body)
@@ -277,7 +277,7 @@ func (c *client) callOnce(ctx context.Context, method, path string, in, out any)
 		return nil
 	}
 	if err := json.Unmarshal(body, out); err != nil {
-		return fmt.Errorf("read the answer of %s: %w", c.base, err)
+		return fmt.Errorf("read the response from %s: %w", c.base, err)
 	}
 	return nil
 }
@@ -316,7 +316,7 @@ func (c *client) downloadOnce(ctx context.Context, method, path string, in any) 
 	defer resp.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxResponseSize))
 	if err != nil {
-		return nil, fmt.Errorf("read the answer: %w", err)
+		return nil, fmt.Errorf("read the response: %w", err)
 	}
 	return nil, parseErrorResponse(resp, body)
 }
@@ -338,7 +338,7 @@ func listPages[T any](ctx context.Context, c *client, path, field string, query 
 			}
 			var rows []T
 			if err := json.Unmarshal(page[field], &rows); err != nil {
-				yield(nil, fmt.Errorf("read the answer of %s: %w", c.base, err))
+				yield(nil, fmt.Errorf("read the response from %s: %w", c.base, err))
 				return
 			}
 			if !yield(rows, nil) {
@@ -370,7 +370,7 @@ func listAll[T any](ctx context.Context, c *client, path, field string, query ur
 func parseErrorResponse(resp *http.Response, body []byte) error {
 	var e apiError
 	if json.Unmarshal(body, &e) != nil || e.Status == 0 {
-		return fmt.Errorf("%s answered %s; is this a region's address?", resp.Request.URL.Host, resp.Status)
+		return fmt.Errorf("unexpected response from %s: %s; check that this is the URL of a region", resp.Request.URL.Host, resp.Status)
 	}
 	if seconds, err := strconv.Atoi(resp.Header.Get("Retry-After")); err == nil {
 		e.retryAfter = time.Duration(seconds) * time.Second
@@ -381,14 +381,14 @@ func parseErrorResponse(resp *http.Response, body []byte) error {
 // organizationIDPattern matches the ID of an organization.
 var organizationIDPattern = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
 
-var errSlugLookupForbidden = errors.New("this key has not the right organizations:read, which finds an organization by its slug")
+var errSlugLookupForbidden = errors.New("this API key lacks the organizations:read permission, which is required to look up an organization by slug")
 
 // organizationNotFoundError is returned for a slug or ID that matches no organization.
 type organizationNotFoundError string
 
 // Error implements error.
 func (n organizationNotFoundError) Error() string {
-	return fmt.Sprintf("there is no organization %q", string(n))
+	return fmt.Sprintf("organization %q not found", string(n))
 }
 
 // resolveOrganization returns the API path of the organization with the given slug or ID.
@@ -396,15 +396,15 @@ func (c *client) resolveOrganization(ctx context.Context, name string) (string, 
 	name, err := text.ParseSlug(name)
 	switch {
 	case err != nil:
-		return "", Usagef("an organization is named by its slug or id: %v", err)
+		return "", Usagef("invalid organization slug or ID: %v", err)
 	case name == "":
-		return "", Usagef("the organization's slug or id is empty")
+		return "", Usagef("the organization slug or ID must not be empty")
 	}
 	var found api.Organizations
 	err = c.call(ctx, http.MethodGet, api.OrganizationsPath+"?slug="+url.QueryEscape(name), nil, &found)
 	if errorStatus(err) == http.StatusForbidden {
 		if !organizationIDPattern.MatchString(name) {
-			return "", fmt.Errorf("%w: give its id in place of %q", errSlugLookupForbidden, name)
+			return "", fmt.Errorf("%w; use the organization ID instead of %q", errSlugLookupForbidden, name)
 		}
 		return api.OrganizationsPath + "/" + url.PathEscape(name), nil
 	} else if err != nil {

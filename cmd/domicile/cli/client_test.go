@@ -112,7 +112,7 @@ func (s *shell) runJSON(v any, args ...string) {
 func TestOrg_createsUpdatesListsAndDeletes(t *testing.T) {
 	s := newShell(t)
 	if out := s.run("org", "list"); out != "No organizations.\n" {
-		t.Fatalf("an empty list is %q", out)
+		t.Fatalf("output for an empty list: %q", out)
 	}
 	created := collapseSpaces(s.run("org", "create", "acme", "--name", "Acme <Inc.>", "--domain", "acme.example,acme.test", "--root-email", "root@acme.example"))
 	for _, row := range []string{"slug acme ", "domains acme.example, acme.test ", "root root@acme.example ", "scim active "} {
@@ -128,15 +128,15 @@ func TestOrg_createsUpdatesListsAndDeletes(t *testing.T) {
 	}
 	s.runJSON(&org, "org", "update", org.ID, "--scim-profile", "entra", "--domain=")
 	if org.Profile != "entra" || len(org.Domains) != 0 || org.Name != "Acme <Inc.>" || org.Root == nil {
-		t.Fatalf("updated to %+v", org)
+		t.Fatalf("after org update: %+v", org)
 	}
 	lines := strings.Split(strings.TrimSpace(s.run("org", "list")), "\n")
 	if len(lines) != 3 || !strings.HasPrefix(lines[0], "SLUG  NAME         DOMAINS  SCIM    SCIM PROFILE") {
-		t.Fatalf("listed\n%s", strings.Join(lines, "\n"))
+		t.Fatalf("unexpected list output:\n%s", strings.Join(lines, "\n"))
 	}
 	var all []api.Organization
 	if s.runJSON(&all, "org", "list"); len(all) != 2 {
-		t.Fatalf("listed %+v", all)
+		t.Fatalf("unexpected list: %+v", all)
 	}
 	s.expectError(1, `slug "acme" is taken`, "org", "create", "acme")
 	s.expectError(1, `slug "acme" is taken`, "org", "create", "Acme")
@@ -148,7 +148,7 @@ func TestOrg_createsUpdatesListsAndDeletes(t *testing.T) {
 	s.expectError(2, "say what to change", "org", "update", "acme")
 	s.expectError(2, "add --yes", "org", "delete", "acme")
 	if out := s.run("org", "delete", "acme", "--yes"); out != "Organization acme is deleted.\n" {
-		t.Fatalf("deleted: %q", out)
+		t.Fatalf("output of org delete: %q", out)
 	}
 	s.expectError(1, "there is no organization", "org", "delete", "acme", "--yes")
 }
@@ -160,14 +160,14 @@ func TestToken_createsListsAndRevokes(t *testing.T) {
 	s.runJSON(&created, "token", "create", "acme", "--name", "Okta", "--expires-in", "24h")
 	if !strings.HasPrefix(string(created.Token), "dom_us_") || created.SCIMBase == "" || created.Expires == nil ||
 		time.Until(*created.Expires) > 24*time.Hour || time.Until(*created.Expires) < 23*time.Hour {
-		t.Fatalf("made %+v", created)
+		t.Fatalf("created token: %+v", created)
 	}
 	if out := s.run("token", "create", "acme"); !strings.HasPrefix(out, "token      dom_us_") || !strings.Contains(out, "\nexpires    never\n") {
-		t.Fatalf("made\n%s", out)
+		t.Fatalf("output of token create:\n%s", out)
 	}
 	list := s.run("token", "list", "acme")
 	if strings.Contains(list, string(created.Token)) || !strings.Contains(list, "Okta  "+created.Hint) {
-		t.Fatalf("listed\n%s", list)
+		t.Fatalf("unexpected list output:\n%s", list)
 	}
 	s.run("token", "revoke", "acme", created.ID)
 	s.expectError(1, "there is no token", "token", "revoke", "acme", created.ID)
@@ -180,7 +180,7 @@ func TestConnection_createsReplacesAndDeletes(t *testing.T) {
 	s, issuer := newShell(t), admintest.NewIssuer(t)
 	s.run("org", "create", "acme")
 	if out := s.run("connection", "list", "acme"); out != "No connections.\n" {
-		t.Fatalf("an empty list is %q", out)
+		t.Fatalf("output for an empty list: %q", out)
 	}
 	secret := writeFile(t, "secret", "hush\n")
 	base := []string{"connection", "set", "acme", "--issuer", issuer.URL, "--client-id", "domicile"}
@@ -188,11 +188,11 @@ func TestConnection_createsReplacesAndDeletes(t *testing.T) {
 	var created, replaced api.Connection
 	s.runJSON(&created, append(base, "--client-secret-file", secret, "--scope", "groups")...)
 	if created.RedirectURI == "" || !created.Enabled || created.Discovery.TokenEndpoint != issuer.URL+"/token" {
-		t.Fatalf("made %+v", created)
+		t.Fatalf("created connection: %+v", created)
 	}
 	s.runJSON(&replaced, append(base, "--disabled")...)
 	if replaced.ID != created.ID || replaced.Enabled {
-		t.Fatalf("set again to %+v", replaced)
+		t.Fatalf("replaced connection: %+v", replaced)
 	}
 	out, errMsg, code := s.runRaw("other secret\n", append(base, "--id", created.ID, "--client-secret-file", "-", "--url", s.url, "--token-file", s.tokenFile)...)
 	if code != 0 || !strings.Contains(out, "token endpoint") {
@@ -200,7 +200,7 @@ func TestConnection_createsReplacesAndDeletes(t *testing.T) {
 	}
 	list := s.run("connection", "list", "acme")
 	if !strings.HasPrefix(list, "ISSUER ") || !strings.Contains(list, issuer.URL+"  domicile   enabled") || strings.Contains(list, "hush") {
-		t.Fatalf("listed\n%s", list)
+		t.Fatalf("unexpected list output:\n%s", list)
 	}
 	s.expectError(1, "issuer", "connection", "set", "acme", "--issuer", "ftp://127.0.0.1", "--client-id", "x", "--client-secret-file", secret)
 	s.expectError(2, "--issuer and --client-id", "connection", "set", "acme")
@@ -221,29 +221,29 @@ func TestTarget_validatesRegionAndTokenFlags(t *testing.T) {
 		code int
 		part string
 	}{
-		"nowhere":         {[]string{"org", "list"}, 2, "say which region"},
-		"no token":        {[]string{"org", "list", "--url", s.url}, 2, "say which region"},
-		"odd address":     {[]string{"org", "list", "--url", "ftp://us.example.com", "--token-file", s.tokenFile}, 2, "--url must look like"},
-		"pasted address":  {[]string{"org", "list", "--url", " " + s.url + "/api/v1/ ", "--token-file", s.tokenFile}, 0, ""},
-		"quoted token":    {[]string{"org", "list", "--url", s.url, "--token-file", writeFile(t, "quoted", `"`+testToken+`"`+"\r\n")}, 0, ""},
-		"header":          {[]string{"org", "list", "--url", s.url, "--token-file", writeFile(t, "header", "Bearer "+testToken)}, 1, "several words"},
-		"missing file":    {[]string{"org", "list", "--url", s.url, "--token-file", "/nonexistent"}, 1, "no such file"},
-		"open file":       {[]string{"org", "list", "--url", s.url, "--token-file", worldReadable}, 1, "open to every user"},
-		"wrong token":     {[]string{"org", "list", "--url", s.url, "--token-file", writeFile(t, "wrong", "x")}, 1, "not the operator's token"},
-		"nobody there":    {[]string{"org", "list", "--url", "http://127.0.0.1:1", "--token-file", s.tokenFile}, 1, "refused"},
-		"dev":             {[]string{"org", "list", "--dev", dir, "--region", "us"}, 0, ""},
-		"dev, no region":  {[]string{"org", "list", "--dev", dir, "--region", "ap"}, 2, `no region "ap", only eu, us`},
-		"dev, first":      {[]string{"org", "list", "--dev", dir}, 1, "127.0.0.1:1"},
-		"dev and address": {[]string{"org", "list", "--dev", dir, "--url", s.url}, 2, "in place of"},
-		"no dev there":    {[]string{"org", "list", "--dev", t.TempDir()}, 1, "no such file"},
-		"region alone":    {[]string{"org", "list", "--region", "us"}, 2, "goes with --dev"},
-		"odd output":      {[]string{"org", "list", "-o", "xml", "--dev", dir}, 2, "table or json"},
-		"unknown flag":    {[]string{"org", "list", "--colour"}, 2, "unknown flag"},
-		"unknown command": {[]string{"org", "destroy"}, 2, "no command"},
-		"unknown group":   {[]string{"frobnicate"}, 2, "no command"},
-		"flag of nobody":  {[]string{"--frobnicate"}, 2, "unknown flag"},
-		"no argument":     {[]string{"org", "get"}, 2, "usage: domicile org get SLUG|ID"},
-		"help":            {[]string{"org"}, 0, ""},
+		"no flags":                     {[]string{"org", "list"}, 2, "say which region"},
+		"no token":                     {[]string{"org", "list", "--url", s.url}, 2, "say which region"},
+		"unsupported URL scheme":       {[]string{"org", "list", "--url", "ftp://us.example.com", "--token-file", s.tokenFile}, 2, "--url must look like"},
+		"URL with spaces and API path": {[]string{"org", "list", "--url", " " + s.url + "/api/v1/ ", "--token-file", s.tokenFile}, 0, ""},
+		"quoted token":                 {[]string{"org", "list", "--url", s.url, "--token-file", writeFile(t, "quoted", `"`+testToken+`"`+"\r\n")}, 0, ""},
+		"token with Bearer prefix":     {[]string{"org", "list", "--url", s.url, "--token-file", writeFile(t, "header", "Bearer "+testToken)}, 1, "several words"},
+		"missing file":                 {[]string{"org", "list", "--url", s.url, "--token-file", "/nonexistent"}, 1, "no such file"},
+		"world-readable token file":    {[]string{"org", "list", "--url", s.url, "--token-file", worldReadable}, 1, "open to every user"},
+		"wrong token":                  {[]string{"org", "list", "--url", s.url, "--token-file", writeFile(t, "wrong", "x")}, 1, "not the operator's token"},
+		"connection refused":           {[]string{"org", "list", "--url", "http://127.0.0.1:1", "--token-file", s.tokenFile}, 1, "refused"},
+		"dev":                          {[]string{"org", "list", "--dev", dir, "--region", "us"}, 0, ""},
+		"dev, unknown region":          {[]string{"org", "list", "--dev", dir, "--region", "ap"}, 2, `no region "ap", only eu, us`},
+		"dev, default region":          {[]string{"org", "list", "--dev", dir}, 1, "127.0.0.1:1"},
+		"dev and URL":                  {[]string{"org", "list", "--dev", dir, "--url", s.url}, 2, "in place of"},
+		"dev directory is empty":       {[]string{"org", "list", "--dev", t.TempDir()}, 1, "no such file"},
+		"region without dev":           {[]string{"org", "list", "--region", "us"}, 2, "goes with --dev"},
+		"invalid output format":        {[]string{"org", "list", "-o", "xml", "--dev", dir}, 2, "output format: table or json"},
+		"unknown flag":                 {[]string{"org", "list", "--colour"}, 2, "unknown flag"},
+		"unknown command":              {[]string{"org", "destroy"}, 2, "no command"},
+		"unknown group":                {[]string{"frobnicate"}, 2, "no command"},
+		"unknown root flag":            {[]string{"--frobnicate"}, 2, "unknown flag"},
+		"no argument":                  {[]string{"org", "get"}, 2, "usage: domicile org get SLUG|ID"},
+		"help":                         {[]string{"org"}, 0, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, errMsg, code := s.runRaw("", test.args...)
@@ -279,6 +279,6 @@ func TestExitStatus_isTwoForUsageErrors(t *testing.T) {
 	walk(New("test"))
 	help, _, code := s.runRaw("", "--help")
 	if code != 0 || !strings.Contains(help, "Exit status: 0") || !strings.Contains(help, "2 for an invalid command line") {
-		t.Errorf("exit %d; the help does not tell what an exit status means:\n%s", code, help)
+		t.Errorf("exit %d; the help does not explain the exit statuses:\n%s", code, help)
 	}
 }

@@ -39,7 +39,7 @@ func addConfirmation(cmd *cobra.Command) {
 		dryRun := cmd.Flags().Lookup("dry-run")
 		switch isDryRun := dryRun != nil && dryRun.Value.String() == "true"; {
 		case isDryRun && *yes:
-			return Usagef("--dry-run and --yes exclude each other")
+			return Usagef("--dry-run and --yes cannot be used together")
 		case !isDryRun && !*yes:
 			if err := confirm(cmd, args); err != nil {
 				return err
@@ -65,9 +65,9 @@ func confirm(cmd *cobra.Command, args []string) error {
 		}
 		hint := ""
 		if cmd.Flags().Lookup("dry-run") != nil {
-			hint = "look with --dry-run, then "
+			hint = "preview with --dry-run, then "
 		}
-		return Usagef("%s would %s; %sadd --yes", strings.Join(commandLine, " "), lowerFirst(cmd.Short), hint)
+		return Usagef("%s would %s; %sadd --yes to confirm", strings.Join(commandLine, " "), lowerFirst(cmd.Short), hint)
 	}
 	return promptYesNo(cmd, strings.Join(commandLine, " ")+": "+lowerFirst(cmd.Short)+"?")
 }

@@ -61,10 +61,10 @@ func (s *shell) runInteractive(reply string, args ...string) (string, error) {
 	select {
 	case question := <-seen:
 		if !strings.Contains(question, args[len(args)-1]) {
-			s.t.Errorf("%v: asked %q", args, question)
+			s.t.Errorf("%v: unexpected prompt %q", args, question)
 		}
 	case <-time.After(10 * time.Second):
-		s.t.Errorf("%v: nobody was asked", args)
+		s.t.Errorf("%v: no prompt appeared", args)
 	}
 	return out.String(), err
 }
@@ -101,7 +101,7 @@ func TestConfirm_requiresYesFlagWithoutTerminal(t *testing.T) {
 	}
 	defer null.Close()
 	if isTerminal(null) || isTerminal(new(bytes.Buffer)) {
-		t.Error("a null device or a buffer is taken for a terminal")
+		t.Error("the null device or a buffer was detected as a terminal")
 	}
 	s.expectError(2, "--yes", "org", "delete", "acme")
 	s.expectError(2, "look with --dry-run", "user", "rename", "acme")
@@ -134,12 +134,12 @@ func TestConfirm_coversEveryDestructiveCommand(t *testing.T) {
 			walk(child)
 		}
 		_, name, _ := strings.Cut(cmd.CommandPath(), " ")
-		isDestructive := slices.ContainsFunc([]string{"Delete ", "Erase ", "End ", "Refuse ", "Take ", "Untie ", "Give a domain up"}, func(verb string) bool {
+		isDestructive := slices.ContainsFunc([]string{"Delete ", "Erase ", "End ", "Refuse ", "Take ", "Untie ", "Delete a domain"}, func(verb string) bool {
 			return strings.HasPrefix(cmd.Short, verb)
 		})
 		hasYesFlag := cmd.Flags().Lookup("yes") != nil
 		if isDestructive && !hasYesFlag {
-			t.Errorf("%s takes something away and does not ask", name)
+			t.Errorf("%s is destructive but does not ask for confirmation", name)
 		}
 		if hasYesFlag {
 			guarded = append(guarded, name)
@@ -148,10 +148,10 @@ func TestConfirm_coversEveryDestructiveCommand(t *testing.T) {
 	walk(New("test"))
 	for _, name := range confirmationOptional {
 		if !slices.Contains(guarded, name) {
-			t.Errorf("there is no destructive command %q", name)
+			t.Errorf("destructive command %q not found", name)
 		}
 	}
 	if !slices.Contains(guarded, "org delete") || !slices.Contains(guarded, "user rename") {
-		t.Errorf("only these ask: %v", guarded)
+		t.Errorf("only these commands ask for confirmation: %v", guarded)
 	}
 }

@@ -22,16 +22,16 @@ func newConnectionCommand() *cobra.Command {
 			return append(discoveryRows(c.Discovery), scopesRow(&c.Registration))
 		},
 	}
-	rotate := newShowCommand(n, "rotate-secret", do.RotateSecret, "Give a connection a new client secret beside the old one")
+	rotate := newShowCommand(n, "rotate-secret", do.RotateSecret, "Add a new client secret to a connection and keep the previous one")
 	rotate.Use += " --client-secret-file FILE"
-	return newCommandGroup("connection", "OpenID Connect connections of an organization", t,
+	return newCommandGroup("connection", "Manage an organization's OpenID Connect connections", t,
 		newConnectionSetCommand(n), newListCommand(n, "list", do.ListConnections, ""),
-		newShowCommand(n, "get", do.GetConnection, "Show a connection and the addresses to register at the provider"), rotate,
-		newActionCommand(t, "drop-previous-secret", do.DropPreviousSecret, "End the rotation of a connection's client secret", "The previous client secret is gone."),
+		newShowCommand(n, "get", do.GetConnection, "Show a connection and the URLs to register with the identity provider"), rotate,
+		newActionCommand(t, "drop-previous-secret", do.DropPreviousSecret, "Delete a connection's previous client secret to finish a rotation", "Deleted the previous client secret."),
 		newConnectionAlgorithmCommand(n),
 		newShowCommand(n, "enable", do.EnableConnection, ""),
-		newShowCommand(n, "disable", do.DisableConnection, "Turn a connection off and end the sessions that came through it"),
-		newActionCommand(t, "delete", do.DeleteConnection, "", "Connection %s is deleted."))
+		newShowCommand(n, "disable", do.DisableConnection, "Disable a connection and end the sessions that were created through it"),
+		newActionCommand(t, "delete", do.DeleteConnection, "", "Deleted connection %s."))
 }
 
 // readSecret reads a secret from a file, or from stdin if file is "-". It returns an empty secret if file is empty.
@@ -56,12 +56,12 @@ func readSecret(file string, stdin io.Reader) (seal.Secret, error) {
 
 func newConnectionSetCommand(n resource[api.Connection]) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "set ORGANIZATION", Short: "Create or replace a connection; options without a flag get their defaults", Args: ValidateArgs(cobra.ExactArgs(1)),
+		Use: "set ORGANIZATION", Short: "Create or replace a connection; unspecified options are set to their defaults", Args: ValidateArgs(cobra.ExactArgs(1)),
 		Example: "domicile connection set acme --issuer https://login.acme.example --client-id domicile --client-secret-file secret",
 	}
 	fields := addFieldFlags(cmd, reflect.TypeFor[api.NewConnection]())
-	id := cmd.Flags().String("id", "", "which connection to replace; without it the one with this issuer and client id, or a new one")
-	disabled := cmd.Flags().Bool("disabled", false, "keep it, but let nobody sign in through it")
+	id := cmd.Flags().String("id", "", "ID of the connection to replace (default: the connection with the same issuer and client ID, or else a new one)")
+	disabled := cmd.Flags().Bool("disabled", false, "save the connection, but do not allow sign-in through it")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if err := fields.checkRequired(cmd); err != nil {
 			return err
@@ -100,13 +100,13 @@ func (t *target) findConnectionID(cmd *cobra.Command, organization []string, bod
 func newConnectionAlgorithmCommand(n resource[api.Connection]) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   usageLine("algorithm", api.Do.PinAlgorithm.Spec) + " (--accept ALGORITHM | --any)",
-		Short: "Accept the signing algorithm that the provider offers, or decline it by accepting the present one", Args: ValidateArgs(cobra.ExactArgs(2)),
+		Short: "Accept the signing algorithm that the identity provider offers, or keep the current one", Args: ValidateArgs(cobra.ExactArgs(2)),
 	}
-	accept := cmd.Flags().String("accept", "", "the algorithm that was offered, such as ES256, or the present one")
-	anyAlgorithm := cmd.Flags().Bool("any", false, "keep to none: the next sign-in decides")
+	accept := cmd.Flags().String("accept", "", "algorithm to accept: the offered one (such as ES256) or the current one")
+	anyAlgorithm := cmd.Flags().Bool("any", false, "unpin the algorithm, so that the next sign-in determines it")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *anyAlgorithm == (*accept != "") {
-			return Usagef("either --accept or --any is required")
+			return Usagef("specify exactly one of --accept and --any")
 		}
 		return n.show(cmd, api.Do.PinAlgorithm.Spec, args, api.AlgorithmChoice{Algorithm: *accept})
 	}

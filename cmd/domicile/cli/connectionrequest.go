@@ -22,33 +22,33 @@ func newConnectionRequestCommand() *cobra.Command {
 		firstRows: "id, name, organization, connection, state, version, note, author, reviewer, issuer, client id, auth method, secret expires, scopes",
 	}
 	check := resource[api.Discovery]{target: t}
-	return newCommandGroup("request", "Requests to connect an identity provider, and their review", t,
+	return newCommandGroup("request", "Manage and review requests to connect an identity provider", t,
 		newConnectionRequestCreateCommand(n), newConnectionRequestEditCommand(n), newConnectionRequestListCommand(n), newReviewCommand(t),
 		newShowCommand(n, "get", do.GetConnectionRequest, "Show a request and what it would change"),
-		newShowCommand(check, "check", do.CheckConnectionRequest, "Ask the provider again what it says of itself"),
+		newShowCommand(check, "check", do.CheckConnectionRequest, "Fetch the identity provider's discovery document again"),
 		newConnectionRequestStepCommand(n, "submit", do.SubmitConnectionRequest, "Submit a request for review"),
-		newConnectionRequestStepCommand(n, "withdraw", do.WithdrawConnectionRequest, "Make a request a draft again"),
-		newConnectionRequestReviewCommand(n, "return", do.ReturnConnectionRequest, "Request changes (operator)"),
+		newConnectionRequestStepCommand(n, "withdraw", do.WithdrawConnectionRequest, "Withdraw a request, turning it back into a draft"),
+		newConnectionRequestReviewCommand(n, "return", do.ReturnConnectionRequest, "Return a request for changes (operator)"),
 		newConnectionRequestReviewCommand(n, "approve", do.ApproveConnectionRequest, "Approve a request (operator)"),
-		newConnectionRequestStepCommand(n, "activate", do.ActivateConnectionRequest, "Put an approved request in force"),
-		newConnectionRequestStepCommand(n, "disable", do.DisableConnectionRequest, "Turn the request's connection off (operator)"),
-		newConnectionRequestStepCommand(n, "enable", do.EnableConnectionRequest, "Turn the request's connection on again (operator)"),
-		newActionCommand(t, "delete", do.DeleteConnectionRequest, "Delete a request that is not in force", "Request %s is deleted."))
+		newConnectionRequestStepCommand(n, "activate", do.ActivateConnectionRequest, "Activate an approved request"),
+		newConnectionRequestStepCommand(n, "disable", do.DisableConnectionRequest, "Disable the request's connection (operator)"),
+		newConnectionRequestStepCommand(n, "enable", do.EnableConnectionRequest, "Re-enable the request's connection (operator)"),
+		newActionCommand(t, "delete", do.DeleteConnectionRequest, "Delete a request that is not active", "Deleted request %s."))
 }
 
 func newConnectionRequestCreateCommand(n resource[api.ConnectionRequest]) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "create ORGANIZATION", Short: "Make a draft; the provider is asked at once what it says of itself", Args: ValidateArgs(cobra.ExactArgs(1)),
+		Use: "create ORGANIZATION", Short: "Create a draft request and fetch the identity provider's discovery document", Args: ValidateArgs(cobra.ExactArgs(1)),
 		Example: "domicile request create acme --issuer https://login.acme.example --client-id domicile --client-secret-file secret \\\n" +
 			"  --domain acme.example --break-glass it@acme.example\n" +
 			"domicile request create acme --connection CONNECTION-ID --just-in-time",
 	}
 	fields := addFieldFlags(cmd, reflect.TypeFor[api.RequestFields]())
 	connection := cmd.Flags().String("connection", "",
-		"which connection it changes: what no flag names stays as it is in force; without it a new one is asked for")
+		"ID of the connection to change; unspecified fields keep their current values (default: request a new connection)")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *connection == "" && fields.checkRequired(cmd) != nil {
-			return Usagef("--issuer and --client-id are required, or --connection")
+			return Usagef("specify --issuer and --client-id, or --connection")
 		}
 		body, err := fields.body(cmd)
 		if err != nil {
@@ -84,7 +84,7 @@ func toJSONMap(body any) (map[string]any, error) {
 
 func newConnectionRequestEditCommand(n resource[api.ConnectionRequest]) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: usageLine("edit", api.Do.EditConnectionRequest.Spec), Short: "Change what the flags name; the request is a draft again", Args: ValidateArgs(cobra.ExactArgs(2)),
+		Use: usageLine("edit", api.Do.EditConnectionRequest.Spec), Short: "Update the specified fields of a request, turning it back into a draft", Args: ValidateArgs(cobra.ExactArgs(2)),
 	}
 	fields := addFieldFlags(cmd, reflect.TypeFor[api.RequestFields]())
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -101,7 +101,7 @@ func newConnectionRequestEditCommand(n resource[api.ConnectionRequest]) *cobra.C
 		}
 		err = n.show(cmd, api.Do.EditConnectionRequest.Spec, args, body)
 		if apiErr, ok := errors.AsType[*apiError](err); ok && apiErr.Field == "client_secret" {
-			err = fmt.Errorf("%w (--client-secret-file, or --auth-method private_key_jwt)", err)
+			err = fmt.Errorf("%w (use --client-secret-file or --auth-method private_key_jwt)", err)
 		}
 		return err
 	}
@@ -120,7 +120,7 @@ func toRequestEdit(r *api.ConnectionRequest) api.ConnectionRequestEdit {
 }
 
 func newConnectionRequestListCommand(n resource[api.ConnectionRequest]) *cobra.Command {
-	cmd := newListCommand(n, "list", api.Do.ReviewConnectionRequests, "List an organization's requests, or those of all (operator)")
+	cmd := newListCommand(n, "list", api.Do.ReviewConnectionRequests, "List the requests of one organization, or of all organizations (operator)")
 	cmd.Use, cmd.Args = "list [ORGANIZATION]", ValidateArgs(cobra.MaximumNArgs(1))
 	listAllRequests := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -148,7 +148,7 @@ func newConnectionRequestReviewCommand[In any](n resource[api.ConnectionRequest]
 	run := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if cmd.Flag("version").Value.String() == "0" {
-			return Usagef("--version is required: the version that was reviewed, from domicile request get")
+			return Usagef("--version is required; pass the version that you reviewed, as shown by domicile request get")
 		}
 		return run(cmd, args)
 	}
@@ -163,7 +163,7 @@ func requestChangeRows(r *api.ConnectionRequest) [][]string {
 		rows = append(rows, []string{"change of " + c.Field, formatJSONValue(c.From) + " -> " + formatJSONValue(c.To)})
 	}
 	if r.Refused {
-		rows = append(rows, []string{"warning", "the provider does not know this client, or refuses its secret"})
+		rows = append(rows, []string{"warning", "the identity provider does not recognize this client or rejects its secret"})
 	}
 	return append(rows, discoveryRows(r.Discovery)...)
 }

@@ -16,13 +16,13 @@ func newCredentialsCommand() *cobra.Command {
 		target: t, columns: "EMAIL email, IS standing, PASSKEYS passkeys, LAST USED, CODES LEFT recovery_codes_left, CHANGED updated_at, ID id",
 		emptyText: "No credentials.", computed: map[string]func(*api.Credentials) string{"LAST USED": formatLastUsed},
 	}
-	return newCommandGroup("credentials", "What root users, break-glass addresses and invited people sign in with", t,
-		newListCommand(n, "list", api.Do.ListCredentials, "List addresses with passkeys, recovery codes or a link to set them up"), newCredentialsDeleteCommand(t), newCredentialsMailCommand(t))
+	return newCommandGroup("credentials", "Manage the credentials of root users, break-glass accounts and invited users", t,
+		newListCommand(n, "list", api.Do.ListCredentials, "List email addresses that have passkeys, recovery codes or an enrollment link"), newCredentialsDeleteCommand(t), newCredentialsMailCommand(t))
 }
 
 func newCredentialsDeleteCommand(t *target) *cobra.Command {
 	return &cobra.Command{
-		Use: "delete ORGANIZATION CREDENTIALS-ID|EMAIL", Short: "Delete an address's passkeys and recovery codes, and end its sessions",
+		Use: "delete ORGANIZATION CREDENTIALS-ID|EMAIL", Short: "Delete the passkeys and recovery codes of an email address and end its sessions",
 		Args: ValidateArgs(cobra.ExactArgs(2)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c, path, err := t.resolvePath(cmd, api.Do.ListCredentials.Spec, args[:1])
@@ -37,17 +37,17 @@ func newCredentialsDeleteCommand(t *target) *cobra.Command {
 			if i := slices.IndexFunc(all, func(cred api.Credentials) bool { return strings.EqualFold(cred.Email, id) }); i >= 0 {
 				id = all[i].ID
 			}
-			return t.sendAndReport(cmd, api.Do.DeleteCredentials.Spec, []string{args[0], id}, nil, "Passkeys and recovery codes are gone.")
+			return t.sendAndReport(cmd, api.Do.DeleteCredentials.Spec, []string{args[0], id}, nil, "Deleted the passkeys and recovery codes.")
 		},
 	}
 }
 
 func newCredentialsMailCommand(t *target) *cobra.Command {
 	return &cobra.Command{
-		Use: "mail ORGANIZATION EMAIL", Short: "Mail an address the link to set up passkeys and recovery codes",
+		Use: "mail ORGANIZATION EMAIL", Short: "Email an enrollment link for setting up passkeys and recovery codes",
 		Args: ValidateArgs(cobra.ExactArgs(2)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return t.sendAndReport(cmd, api.Do.MailSetup.Spec, args[:1], api.SetupMail{Email: args[1]}, "A link is on its way to %s; it works for 24 hours, and once.", args[1])
+			return t.sendAndReport(cmd, api.Do.MailSetup.Spec, args[:1], api.SetupMail{Email: args[1]}, "Sending an enrollment link to %s. It can be used once and expires in 24 hours.", args[1])
 		},
 	}
 }

@@ -9,7 +9,7 @@ import (
 func newDirectorySyncCommand() *cobra.Command {
 	t, do := new(target), api.Do
 	n := organizationResource(t)
-	return newCommandGroup("directory-sync", "Requests for SCIM, and their review", t,
+	return newCommandGroup("directory-sync", "Manage and review requests for directory sync (SCIM)", t,
 		newShowCommand(n, "request", do.RequestDirectorySync, ""), newShowCommand(n, "withdraw", do.WithdrawDirectorySync, "Withdraw the request"),
 		newShowCommand(n, "return", do.ReturnDirectorySync, "Return the request with a note (operator)"), newShowCommand(n, "approve", do.ApproveDirectorySync, "Approve the request (operator)"),
 		newShowCommand(n, "activate", do.ActivateDirectorySync, ""))
@@ -17,7 +17,7 @@ func newDirectorySyncCommand() *cobra.Command {
 
 func newReviewCommand(t *target) *cobra.Command {
 	n := resource[api.Review]{
-		target: t, emptyText: "Nothing waits for a review.",
+		target: t, emptyText: "No requests are waiting for review.",
 		columns: "ORGANIZATION organization.slug, ASKS FOR, ISSUER issuer, SINCE since, VERSION version, REQUEST id",
 		computed: map[string]func(*api.Review) string{"ASKS FOR": func(r *api.Review) string {
 			switch {
@@ -29,5 +29,5 @@ func newReviewCommand(t *target) *cobra.Command {
 			return "connection"
 		}},
 	}
-	return newListCommand(n, "review", api.Do.ReviewRequests, "List all that waits for the operator's review, requests for SCIM too")
+	return newListCommand(n, "review", api.Do.ReviewRequests, "List all connection and directory sync requests that are waiting for the operator's review")
 }

@@ -17,16 +17,16 @@ func newDomainCommand() *cobra.Command {
 		target: t, columns: "NAME name, STATE state, LEADS HERE belongs, VERIFIED verified_at, CHECKED checked_at",
 		emptyText: "No domains.", firstRows: "name, state, leads people here, verified, checked", extraRows: resolverRows,
 	}
-	return newCommandGroup("domain", "E-mail domains of an organization, and the proof of them", t,
+	return newCommandGroup("domain", "Manage and verify an organization's email domains", t,
 		newListCommand(n, "list", do.ListDomains, "List domains and claims"), newDomainClaimCommand(n),
-		newShowCommand(n, "get", do.GetDomain, "Show a domain and the record that proves it"), newDomainVerifyCommand(n),
-		newActionCommand(t, "delete", do.DeleteDomain, "Give a domain up", "Domain %s is given up."),
-		newShowCommand(resource[api.DomainLookup]{target: t, firstRows: "name, known"}, "lookup", do.LookUpDomain, "Show whether this region knows a domain, and where it leads"))
+		newShowCommand(n, "get", do.GetDomain, "Show a domain and its DNS verification record"), newDomainVerifyCommand(n),
+		newActionCommand(t, "delete", do.DeleteDomain, "Delete a domain", "Deleted domain %s."),
+		newShowCommand(resource[api.DomainLookup]{target: t, firstRows: "name, known"}, "lookup", do.LookUpDomain, "Show whether this region knows a domain, and which organization it belongs to"))
 }
 
 func newDomainClaimCommand(n resource[api.Domain]) *cobra.Command {
 	return &cobra.Command{
-		Use: usageLine("claim", api.Do.GetDomain.Spec), Short: "Claim a domain; says which record proves it", Args: ValidateArgs(cobra.ExactArgs(2)),
+		Use: usageLine("claim", api.Do.GetDomain.Spec), Short: "Claim a domain and show the DNS record that verifies it", Args: ValidateArgs(cobra.ExactArgs(2)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return n.show(cmd, api.Do.ClaimDomain.Spec, args[:1], api.NewDomain{Name: args[1]})
 		},
@@ -34,14 +34,14 @@ func newDomainClaimCommand(n resource[api.Domain]) *cobra.Command {
 }
 
 func newDomainVerifyCommand(n resource[api.Domain]) *cobra.Command {
-	cmd := newOperationCommand("verify", api.Do.VerifyDomain.Spec, "Look for the record now", func(cmd *cobra.Command, args []string, _ any) error {
+	cmd := newOperationCommand("verify", api.Do.VerifyDomain.Spec, "Check a domain's DNS verification record now", func(cmd *cobra.Command, args []string, _ any) error {
 		checked, err := callOperation(n.target, cmd, api.Do.VerifyDomain, args, nil)
 		if err != nil {
 			return err
 		}
 		return cmp.Or(n.print(cmd, &checked), domainVerificationError(&checked))
 	})
-	cmd.Long = "Looks for the record now. The exit status is 0 where it was found, and 1 where it was not."
+	cmd.Long = "Checks a domain's DNS verification record now. The exit status is 0 if the record was found, and 1 otherwise."
 	return cmd
 }
 
@@ -52,7 +52,7 @@ func domainVerificationError(d *api.Domain) error {
 		return nil
 	}
 	if d.Look.FoundAt != "" {
-		return fmt.Errorf("%s is not proved (%s): the record is at %s, not at %s; forms of DNS services add the domain to a name by themselves, so enter only %s there",
+		return fmt.Errorf("%s is not verified (%s): the record is at %s instead of %s; many DNS providers append the domain automatically, so enter only %s as the name",
 			d.Name, d.Look.Outcome, d.Look.FoundAt, d.Record.Name, d.Look.Enter)
 	}
 	var found []string
@@ -61,7 +61,7 @@ func domainVerificationError(d *api.Domain) error {
 			found = append(found, result)
 		}
 	}
-	return fmt.Errorf("%s is not proved (%s): wanted is the %s record %s with the value %s, and found was: %s",
+	return fmt.Errorf("%s is not verified (%s): expected the %s record %s with the value %s, but found: %s",
 		d.Name, d.Look.Outcome, d.Record.Type, d.Record.Name, d.Record.Value, strings.Join(found, "; "))
 }
 

@@ -75,7 +75,7 @@ func TestUserErase_leavesNoValueInAnyOutput(t *testing.T) {
 	outputs["audit export"], outputs["snapshot"], outputs["archive"] = string(file), snapshot.String(), archive.String()
 	for name, text := range outputs {
 		if found := regexp.MustCompile(`(?i).{0,40}marker.{0,40}`).FindString(text); found != "" {
-			t.Errorf("%s has %q", name, found)
+			t.Errorf("%s contains %q", name, found)
 		}
 	}
 	if !strings.Contains(outputs["sync log as CSV"], ann.ID) {
@@ -89,10 +89,10 @@ func TestImport_erasedPeopleStayErased(t *testing.T) {
 		table          string
 		invited, moves bool
 	}{
-		"after a move":                  {table: "id,email,role\n" + id + ",ann@acme.example,admin\n", moves: true},
-		"after a move, without an id":   {table: "email,role\nann@acme.example,admin\n", moves: true},
-		"who were invited before":       {table: "id,email,role\n" + id + ",ann@acme.example,admin\n", invited: true},
-		"who were invited, with no ids": {table: "email,role\nann@acme.example,admin\n", invited: true},
+		"after a move":                      {table: "id,email,role\n" + id + ",ann@acme.example,admin\n", moves: true},
+		"after a move, without an ID":       {table: "email,role\nann@acme.example,admin\n", moves: true},
+		"previously invited":                {table: "id,email,role\n" + id + ",ann@acme.example,admin\n", invited: true},
+		"previously invited, without an ID": {table: "email,role\nann@acme.example,admin\n", invited: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s, file := newShell(t), writeFile(t, "users.csv", c.table)

@@ -20,7 +20,7 @@ import (
 
 func newEventsCommand() *cobra.Command {
 	t := new(target)
-	return newCommandGroup("events", "What changes in a region, as applications hear of it", t, newEventsTailCommand(t))
+	return newCommandGroup("events", "Read the event feed that applications receive", t, newEventsTailCommand(t))
 }
 
 func newEventsTailCommand(t *target) *cobra.Command {
@@ -29,8 +29,7 @@ func newEventsTailCommand(t *target) *cobra.Command {
 	var last int
 	cmd := &cobra.Command{
 		Use: "tail", Short: "Show events as they happen", Args: ValidateArgs(cobra.NoArgs),
-		Long: "Shows the last events of the region, or of one organization, and then what happens: one event in each line, and with -o json the event itself.\n" +
-			"--after goes on after an event that you have; --after oldest begins with the first that is kept.",
+		Long:    "Prints the most recent events of the region or of one organization, then prints new events as they happen, one per\nline. With -o json, each line is the complete event. Use --after to resume after an event ID, or --after oldest to\nstart with the oldest retained event.",
 		Example: "domicile events tail --of acme",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c, path, err := t.resolvePath(cmd, api.Do.Region.ListEvents.Spec, nil)
@@ -82,11 +81,11 @@ func newEventsTailCommand(t *target) *cobra.Command {
 			return nil
 		},
 	}
-	cmd.Flags().StringVar(&t.owner, "of", "", "organization whose events (the whole region's when not given)")
-	cmd.Flags().StringVar(&after, "after", "latest", "id of the last event that you have")
-	cmd.Flags().BoolVar(&logs, "logs", false, "with the rows of the organization's audit log and sign-ins")
-	cmd.Flags().IntVar(&last, "last", 10, "without --after: how many events to begin with")
-	cmd.Flags().BoolVar(&once, "once", false, "show what there is, and end")
+	cmd.Flags().StringVar(&t.owner, "of", "", "organization whose events to include (default: the whole region)")
+	cmd.Flags().StringVar(&after, "after", "latest", "show events after the event with this ID")
+	cmd.Flags().BoolVar(&logs, "logs", false, "include entries from the organization's audit log and sign-in log")
+	cmd.Flags().IntVar(&last, "last", 10, "number of recent events to show first, unless --after is set")
+	cmd.Flags().BoolVar(&once, "once", false, "print the available events and exit")
 	return cmd
 }
 
@@ -168,23 +167,23 @@ func newWebhookCommand() *cobra.Command {
 			return rows
 		},
 	}
-	cmd := newCommandGroup("webhook", "Addresses that events are sent to", t,
-		newShowCommand(n, "create", do.CreateWebhook, "Have events sent to an address, and show the secret, this once", "domicile webhook create --name Product --to https://product.example/events --type user."),
-		newListCommand(n, "list", do.ListWebhooks, "List webhooks"), newShowCommand(n, "get", do.GetWebhook, "Show a webhook and its last deliveries"),
-		newShowCommand(n, "update", do.UpdateWebhook, "Change a webhook; what no flag names stays", "domicile webhook update WEBHOOK-ID --paused"),
-		newShowCommand(n, "rotate-secret", do.RotateWebhookSecret, "Give a webhook a new secret; the one before signs too"),
-		newShowCommand(n, "finish-rotation", do.FinishWebhookRotation, "Sign with the newest secret only"),
-		newShowCommand(n, "replay", do.ReplayWebhook, "Go on after another event, or pass over the one that is refused"),
+	cmd := newCommandGroup("webhook", "Manage webhooks, which deliver events to your URLs", t,
+		newShowCommand(n, "create", do.CreateWebhook, "Create a webhook and show its signing secret once", "domicile webhook create --name Product --to https://product.example/events --type user."),
+		newListCommand(n, "list", do.ListWebhooks, "List webhooks"), newShowCommand(n, "get", do.GetWebhook, "Show a webhook and its recent deliveries"),
+		newShowCommand(n, "update", do.UpdateWebhook, "Update a webhook; only the specified fields change", "domicile webhook update WEBHOOK-ID --paused"),
+		newShowCommand(n, "rotate-secret", do.RotateWebhookSecret, "Generate a new signing secret; deliveries are signed with both the new and the previous secret"),
+		newShowCommand(n, "finish-rotation", do.FinishWebhookRotation, "Finish a rotation, so that deliveries are signed with the newest secret only"),
+		newShowCommand(n, "replay", do.ReplayWebhook, "Resume delivery after a given event, or skip an event that the receiver rejects"),
 		newWebhookTestCommand(resource[api.Delivery]{target: t}),
-		newActionCommand(t, "delete", do.DeleteWebhook, "Delete a webhook", "Webhook %s is deleted."))
-	cmd.PersistentFlags().StringVar(&t.owner, "of", "", "organization whose events (the whole region's when not given)")
+		newActionCommand(t, "delete", do.DeleteWebhook, "Delete a webhook", "Deleted webhook %s."))
+	cmd.PersistentFlags().StringVar(&t.owner, "of", "", "organization whose events to include (default: the whole region)")
 	return cmd
 }
 
 // formatDeliveryResult describes the webhook receiver's response to a delivery.
 func formatDeliveryResult(delivery *api.Delivery) string {
 	if delivery.Status == 0 {
-		return cmp.Or(delivery.Problem, "no answer")
+		return cmp.Or(delivery.Problem, "no response")
 	}
 	return strings.TrimSpace(fmt.Sprint(delivery.Status, " ", delivery.Problem))
 }
@@ -200,10 +199,10 @@ func newWebhookTestCommand(n resource[api.Delivery]) *cobra.Command {
 			return err
 		}
 		if delivery.Status < 200 || delivery.Status > 299 {
-			return fmt.Errorf("the event was not taken: %s", formatDeliveryResult(&delivery))
+			return fmt.Errorf("the receiver did not accept the event: %s", formatDeliveryResult(&delivery))
 		}
 		return nil
 	})
-	cmd.Long = "Sends a test event, and shows the answer. The exit status is 0 where the receiver took it, and 1 where it did not."
+	cmd.Long = "Sends a test event and shows the response. The exit status is 0 if the receiver accepted the event, and 1 otherwise."
 	return cmd
 }

@@ -25,7 +25,7 @@ func TestEvents_tail(t *testing.T) {
 		}
 	}
 	if out := s.run("events", "tail", "--once", "--after", "oldest", "--of", "acme"); !strings.Contains(out, "rosa@acme.example, member  (") {
-		t.Errorf("of one organization:\n%s", out)
+		t.Errorf("events of one organization:\n%s", out)
 	}
 	for last, lines := range map[string]int{"0": 0, "2": 2} {
 		if out := s.run("events", "tail", "--once", "--last", last); strings.Count(out, "\n") != lines {

@@ -13,7 +13,7 @@ func newExplainCommand() *cobra.Command {
 	t := new(target)
 	n := accessResource(t)
 	cmd := &cobra.Command{
-		Use: "explain ORGANIZATION ID|NAME|EMAIL [TEAM|ROLE]", Short: "Tell somebody's roles and teams, and why they have each, or do not have one",
+		Use: "explain ORGANIZATION ID|NAME|EMAIL [TEAM|ROLE]", Short: "Explain why a user has their roles and teams, or why they lack a specific one",
 		Args:    ValidateArgs(cobra.RangeArgs(2, 3)),
 		Example: "domicile explain acme ada@acme.example\ndomicile explain acme ada@acme.example Payments",
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -33,7 +33,7 @@ func accessResource(t *target) resource[api.UserAccess] {
 
 // accessTable returns a table of a user's roles and teams, with the reasons for each.
 func accessTable(access *api.UserAccess) table {
-	s := table{headers: []string{"WHERE", "ROLE", "WHY"}, emptyText: "No access: the person is deactivated."}
+	s := table{headers: []string{"WHERE", "ROLE", "WHY"}, emptyText: "No access: the user is deactivated."}
 	addRows := func(scope, role string, causes []api.Reason) {
 		for i, reason := range formatReasons(causes) {
 			if i > 0 {
@@ -57,9 +57,9 @@ func accessTable(access *api.UserAccess) table {
 func describeFilteredGroup(group *api.GroupWithoutTeam) string {
 	formerName := ""
 	if group.Formerly != "" {
-		formerName = fmt.Sprintf(", which was %q,", group.Formerly)
+		formerName = fmt.Sprintf(", formerly %q,", group.Formerly)
 	}
-	return fmt.Sprintf("group %q%s makes none: the filter %s leaves it out", group.DisplayName, formerName, group.Filter)
+	return fmt.Sprintf("group %q%s does not create a team because the filter %s excludes it", group.DisplayName, formerName, group.Filter)
 }
 
 // formatReasons returns a description of each reason why a user has a role.
@@ -70,13 +70,13 @@ func formatReasons(reasons []api.Reason) []string {
 		case "root":
 			lines[i] = "is the root user"
 		case "default":
-			lines[i] = r.Role + ", as everybody"
+			lines[i] = r.Role + ", the default role"
 		case "group":
-			lines[i] = fmt.Sprintf("%s by group %q", r.Role, r.Group.DisplayName)
+			lines[i] = fmt.Sprintf("%s through group %q", r.Role, r.Group.DisplayName)
 		case "override":
-			lines[i] = r.Role + " instead, by hand"
+			lines[i] = r.Role + " as a manual override"
 		default:
-			lines[i] = r.Role + " by hand"
+			lines[i] = r.Role + " assigned manually"
 		}
 		if r.Restored {
 			lines[i] += ", restored from loss " + r.Loss

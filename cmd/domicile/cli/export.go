@@ -22,15 +22,15 @@ import (
 
 // skippedInExport maps the IDs of the read operations that have no file in an organization export to the reason why.
 var skippedInExport = map[string]string{
-	api.Do.ExportAudit.ID:        "audit.json has its entries",
-	api.Do.GetUser.ID:            "users.json has all of it",
-	api.Do.GetSnapshot.ID:        "users.json and groups.json have what it tells of people",
-	api.Do.ListUserLinks.ID:      "links.json has them",
-	api.Do.ListUserAttributes.ID: "scim-users.json has them",
-	api.Do.ExplainUserAccess.ID:  "follows from users.json and access.json",
-	api.Do.GetEventSource.ID:     "is about the feed; the region holds nothing of it",
+	api.Do.ExportAudit.ID:        "the entries are in audit.json",
+	api.Do.GetUser.ID:            "the data is in users.json",
+	api.Do.GetSnapshot.ID:        "the data about users is in users.json and groups.json",
+	api.Do.ListUserLinks.ID:      "the links are in links.json",
+	api.Do.ListUserAttributes.ID: "the attributes are in scim-users.json",
+	api.Do.ExplainUserAccess.ID:  "can be derived from users.json and access.json",
+	api.Do.GetEventSource.ID:     "describes the event feed and returns no stored data",
 
-	api.Do.ListOrganizationKeyDescendants.ID: "keys.json and setup-links.json have them",
+	api.Do.ListOrganizationKeyDescendants.ID: "the data is in keys.json and setup-links.json",
 
 	api.Do.GetTeam.ID:                coveredByList,
 	api.Do.GetDomain.ID:              coveredByList,
@@ -42,14 +42,14 @@ var skippedInExport = map[string]string{
 	api.Do.SaveAudit.ID:              csvOfLog,
 	api.Do.SaveSignIns.ID:            csvOfLog,
 	api.Do.SaveSyncLog.ID:            csvOfLog,
-	api.Do.ListEvents.ID:             "tells applications of changes for some days; the logs have who made them",
-	api.Do.GetConnectionSetup.ID:     "is about a connection that is not there yet",
-	api.Do.CheckConnectionRequest.ID: "asks the identity provider; the region holds nothing of it",
+	api.Do.ListEvents.ID:             "events are kept only for a few days, for applications; the logs record who made each change",
+	api.Do.GetConnectionSetup.ID:     "describes a connection that does not exist yet",
+	api.Do.CheckConnectionRequest.ID: "queries the identity provider and returns no stored data",
 }
 
 const (
-	coveredByList = "the list has all of it"
-	csvOfLog      = "has the rows of the log for a spreadsheet"
+	coveredByList = "the exported list contains the same data"
+	csvOfLog      = "returns the same log entries as CSV"
 )
 
 // detailOperations maps the ID of a list operation to the operation that returns the details that the list omits.
@@ -71,16 +71,14 @@ func exportFileName(o api.Spec) string {
 func newOrgExportCommand(t *target) *cobra.Command {
 	var dir string
 	cmd := &cobra.Command{
-		Use: "export SLUG|ID", Short: "Write all that the region holds of an organization to files", Args: ValidateArgs(cobra.ExactArgs(1)),
-		Long: "Writes all that the region holds of an organization as JSON files, for a customer who leaves: people, groups, teams, settings\n" +
-			"and logs, but no secrets. index.json says what each file has. The directory must be new or empty, and stays so if the\n" +
-			"export breaks off.",
+		Use: "export SLUG|ID", Short: "Export all of an organization's data to files", Args: ValidateArgs(cobra.ExactArgs(1)),
+		Long:    "Exports all data that the region stores for an organization as JSON files, for example for a departing customer.\nThe export includes users, groups, teams, settings and logs, but no secrets. index.json describes each file.\nThe directory must be new or empty. If the export fails, no files are left in it.",
 		Example: "domicile org export acme --out acme",
 	}
-	cmd.Flags().StringVar(&dir, "out", "", "directory to write (mode 0700, its files 0600)")
+	cmd.Flags().StringVar(&dir, "out", "", "output directory (mode 0700, with files of mode 0600)")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if dir == "" {
-			return Usagef("say where to: --out DIR")
+			return Usagef("--out DIR is required")
 		}
 		e := exporter{progress: cmd.ErrOrStderr(), lastProgress: time.Now(), index: exportIndex{Organization: args[0]}}
 		err := writeOutputDir(dir, func(out *outputDir) error {
@@ -133,7 +131,7 @@ func (i *exportIndex) summary(dir string) string {
 			counts = append(counts, strings.TrimSuffix(file.Name, ".json")+" "+strconv.Itoa(*file.Rows))
 		}
 	}
-	return fmt.Sprintf("%s is in %s: %s", i.Organization, dir, strings.Join(counts, ", "))
+	return fmt.Sprintf("Exported %s to %s: %s", i.Organization, dir, strings.Join(counts, ", "))
 }
 
 // exportOrigin records the region and time of an export.
@@ -180,7 +178,7 @@ func (e *exporter) run(ctx context.Context) (err error) {
 	}
 	for _, kind := range []string{"Users", "Groups"} {
 		name := strings.ToLower(kind)
-		file := exportedFile{Name: "scim-" + name + ".json", Contents: name + " as the identity provider sent them, with all attributes but memberships (RFC 7643)"}
+		file := exportedFile{Name: "scim-" + name + ".json", Contents: name + " as sent by the identity provider, with all attributes except memberships (RFC 7643)"}
 		if err := e.writeList(ctx, file, api.Spec{}, scimPages(ctx, e.client, e.path, kind)); err != nil {
 			return fmt.Errorf("%s: %w", file.Name, err)
 		}

@@ -103,7 +103,7 @@ func TestOrgExport(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "Müller & Söhne")
 	out := s.run("org", "export", "acme", "--out", dir)
 	if !strings.HasPrefix(out, "acme is in "+dir+": ") || !strings.Contains(out, ", users 206, ") || strings.Count(out, "\n") != 1 {
-		t.Errorf("said %s", out)
+		t.Errorf("unexpected output: %s", out)
 	}
 
 	users := readJSON[[]struct {
@@ -122,11 +122,11 @@ func TestOrgExport(t *testing.T) {
 		s.runJSON(&single, "user", "get", "acme", user.ID)
 		s.runJSON(&access, "explain", "acme", user.ID)
 		if !reflect.DeepEqual(single.Groups, user.Groups) || single.Phone != user.Phone || user.UserAccess.Role != access.Role {
-			t.Errorf("%+v is in an export as %+v", single, user)
+			t.Errorf("%+v was exported as %+v", single, user)
 		}
 		hasRoles := len(access.Roles) > 0
 		if hasRoles && !reflect.DeepEqual(access, user.UserAccess) || len(access.Teams) != len(user.Teams) || hasRoles != (user.UserName == "p1@acme.example") {
-			t.Errorf("%s has %+v, and in an export %+v", user.UserName, access, user.UserAccess)
+			t.Errorf("%s has access %+v, but the export has %+v", user.UserName, access, user.UserAccess)
 		}
 	}
 	groups := readJSON[[]struct {
@@ -153,7 +153,7 @@ func TestOrgExport(t *testing.T) {
 
 	index := readJSON[exportIndex](t, filepath.Join(dir, "index.json"))
 	if index.Region != "United States" || index.URL != "https://us.example.com" || time.Since(index.Time) > time.Minute {
-		t.Errorf("it is of %+v", index.exportOrigin)
+		t.Errorf("unexpected origin %+v", index.exportOrigin)
 	}
 	entries, err := os.ReadDir(dir)
 	if err != nil || len(entries) != len(index.Files)+1 {
@@ -165,14 +165,14 @@ func TestOrgExport(t *testing.T) {
 			t.Errorf("%+v: %v", file, err)
 		}
 		if file.Rows != nil && len(readJSON[[]any](t, filepath.Join(dir, file.Name))) != *file.Rows {
-			t.Errorf("%s has not %d rows", file.Name, *file.Rows)
+			t.Errorf("%s does not have %d rows", file.Name, *file.Rows)
 		}
 		if formatted, err := marshalReadable(json.RawMessage(text), ""); err != nil || string(formatted)+"\n" != string(text) {
-			t.Errorf("%s is not indented as JSON is, %v:\n%.300s", file.Name, err, text)
+			t.Errorf("%s is not indented correctly, %v:\n%.300s", file.Name, err, text)
 		}
 		for _, secret := range secrets {
 			if strings.Contains(string(text), secret) {
-				t.Errorf("%s has the secret %s", file.Name, secret)
+				t.Errorf("%s contains the secret %s", file.Name, secret)
 			}
 		}
 		if info, err := os.Stat(filepath.Join(dir, file.Name)); err != nil || info.Mode().Perm() != 0o600 {
@@ -180,7 +180,7 @@ func TestOrgExport(t *testing.T) {
 		}
 	}
 	if text, _ := os.ReadFile(filepath.Join(dir, "organization.json")); !strings.Contains(string(text), `"name": "Müller/\"Söhne\" <GmbH> & Co"`) {
-		t.Errorf("people cannot read\n%s", text)
+		t.Errorf("the name is escaped unnecessarily:\n%s", text)
 	}
 	if info, err := os.Stat(dir); err != nil || info.Mode().Perm() != 0o700 {
 		t.Errorf("the directory has the mode %s", info.Mode())
@@ -220,21 +220,21 @@ func TestOrgExport_coversEveryReadOperation(t *testing.T) {
 		file, reason := exportFileName(o), reasons[o.ID]
 		delete(reasons, o.ID)
 		if file == "" && !embedded[o.ID] && reason == "" {
-			t.Errorf("%s is in no export: say in inRows which list it completes, or in noFile why not", o.ID)
+			t.Errorf("%s is not exported: add it to inRows with the list that it extends, or to noFile with a reason", o.ID)
 		}
 		if embedded[o.ID] && reason != "" || reason == coveredByList && !rows[o.Out] {
-			t.Errorf("%s is no operation of which %q is true", o.ID, reason)
+			t.Errorf("%s: the reason %q does not apply", o.ID, reason)
 		}
 		paged := slices.ContainsFunc(api.FieldsOf(o.In, nil), func(f api.Field) bool { return f.Path == "page_token" })
 		if file != "" && paged && !strings.HasPrefix(o.ID, "list") {
-			t.Errorf("%s has pages, of which an export would have the first", o.ID)
+			t.Errorf("%s is paginated, but the export would contain only the first page", o.ID)
 		}
 		if reason == "" && containsSecretType(o.Out) {
-			t.Errorf("%s may answer with a secret", o.ID)
+			t.Errorf("%s can return a secret", o.ID)
 		}
 	}
 	for id := range reasons {
-		t.Errorf("there is no %s about an organization", id)
+		t.Errorf("%s is not an operation on an organization", id)
 	}
 }
 
@@ -262,13 +262,16 @@ func TestExport_rejectsExistingOutput(t *testing.T) {
 		dir + " is there already: choose another name":  {"user", "export", "acme", "ann", "--out", dir},
 		"--out FILE": {"user", "export", "acme", "ann"},
 	} {
-		address := s.startProxy(func(_ http.ResponseWriter, r *http.Request) bool { t.Errorf("%s was asked for", r.URL); return false })
+		address := s.startProxy(func(_ http.ResponseWriter, r *http.Request) bool {
+			t.Errorf("unexpected request for %s", r.URL)
+			return false
+		})
 		if err := s.runAt(t.Context(), address, args...); err == nil || !strings.Contains(err.Error(), wantErr) {
 			t.Errorf("%s: %v", args, err)
 		}
 	}
 	if text, err := os.ReadFile(file); err != nil || string(text) != "mine" {
-		t.Errorf("the file has %q, %v", text, err)
+		t.Errorf("the file contains %q, %v", text, err)
 	}
 }
 
@@ -280,7 +283,7 @@ func TestOrgExport_interrupted(t *testing.T) {
 	existing, created := t.TempDir(), filepath.Join(t.TempDir(), "acme")
 	for name, interrupt := range map[string]func(context.CancelFunc, http.ResponseWriter){
 		"interrupt": func(stop context.CancelFunc, _ http.ResponseWriter) { stop() },
-		"fault":     func(_ context.CancelFunc, w http.ResponseWriter) { w.WriteHeader(http.StatusBadGateway) },
+		"error":     func(_ context.CancelFunc, w http.ResponseWriter) { w.WriteHeader(http.StatusBadGateway) },
 	} {
 		for _, dir := range []string{existing, created} {
 			ctx, stop := context.WithCancel(t.Context())
@@ -316,6 +319,6 @@ func TestOrgExport_interrupted(t *testing.T) {
 		return isBusy
 	})
 	if err := s.runAt(t.Context(), address, "org", "export", "acme", "--out", existing); err != nil || len(busy) > 0 {
-		t.Errorf("a busy region: %v, not asked for %v", err, busy)
+		t.Errorf("export from a busy region: %v; paths never requested: %v", err, busy)
 	}
 }

@@ -20,18 +20,17 @@ import (
 func newUserExportCommand(t *target) *cobra.Command {
 	var file string
 	cmd := &cobra.Command{
-		Use: "export ORGANIZATION " + userPlaceholder, Short: "Write all that the region holds about a person to a file", Args: ValidateArgs(cobra.ExactArgs(2)),
-		Long: "Writes all that the region holds about a person, also a deleted one, as JSON: for a request for access to personal data, or to\n" +
-			"take it elsewhere. Entries of the logs can name other people, too.",
+		Use: "export ORGANIZATION " + userPlaceholder, Short: "Export all data about a person to a file", Args: ValidateArgs(cobra.ExactArgs(2)),
+		Long:    "Exports all data that the region stores about a person as JSON, even if the user has been deleted. Use it to respond\nto data access and data portability requests. The log entries in the export may mention other people.",
 		Example: "domicile user export acme ann@acme.example --out ann.json",
 	}
-	cmd.Flags().StringVar(&file, "out", "", "new file to write (mode 0600), - for standard output")
+	cmd.Flags().StringVar(&file, "out", "", "output file, which must not exist (mode 0600), or - for standard output")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if file == "" {
-			return Usagef("say where to: --out FILE")
+			return Usagef("--out FILE is required")
 		}
 		if info, err := os.Stat(file); err == nil && (info.Mode().IsRegular() || info.IsDir()) && !isSameFile(file, cmd.OutOrStdout()) {
-			return fmt.Errorf("%s is there already: choose another name", file)
+			return fmt.Errorf("%s already exists; choose another name", file)
 		}
 		c, path, err := t.organization(cmd, args[0])
 		if err != nil {
@@ -50,7 +49,7 @@ func newUserExportCommand(t *target) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return t.PrintResult(messages, "All about %s is in %s: groups %d, sessions %d, sign-ins %d, losses %d, audit %d, sync-log %d", args[1], file,
+		return t.PrintResult(messages, "Exported the data about %s to %s: groups %d, sessions %d, sign-ins %d, losses %d, audit %d, sync-log %d", args[1], file,
 			len(data.User.Groups), len(data.Sessions), len(data.SignIns), len(data.Losses), len(data.Audit), len(data.SyncLog))
 	}
 	return cmd

@@ -53,11 +53,11 @@ func TestUserExport(t *testing.T) {
 	export := readJSON[personalData](t, file)
 	text, err := os.ReadFile(file)
 	if err != nil || !strings.Contains(string(text), `"title": "Köchin"`) || strings.Contains(string(text), "joann") || strings.Contains(string(text), ids["joann"]) {
-		t.Errorf("%v, of somebody else, or not all of her:\n%s", err, text)
+		t.Errorf("%v; the export is incomplete or contains another user's data:\n%s", err, text)
 	}
 	if export.User.Phone != "+15550100199" || len(export.User.Groups) != 1 || len(export.Access.Teams) != 1 || len(export.SignIns) != 2 || len(export.Losses) != 1 ||
 		len(export.Audit) != 2 || len(export.SyncLog) != 1 || !strings.Contains(string(export.SyncLog[0].Document), "Köchin") {
-		t.Errorf("held is\n%s", text)
+		t.Errorf("unexpected export:\n%s", text)
 	}
 	if info, err := os.Stat(file); err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("the file has the mode %s", info.Mode())
@@ -74,7 +74,7 @@ func TestUserExport(t *testing.T) {
 			continue
 		}
 		if params, ok := queries[operationPath(api.OrganizationsPath+"/"+org.ID, o, ids["ann"])]; !ok || query && params.Get("user") != ids["ann"] {
-			t.Errorf("%s was not asked about her", o.ID)
+			t.Errorf("%s was not called for the user", o.ID)
 		}
 	}
 
@@ -82,9 +82,9 @@ func TestUserExport(t *testing.T) {
 	out, stderr := s.runSplitOutput("user", "export", "acme", "ann@acme.example", "--out", "-")
 	var deleted personalData
 	if err := json.Unmarshal([]byte(out), &deleted); err != nil || deleted.User.Deleted == nil || len(deleted.SignIns) != 2 || len(deleted.SyncLog) != 2 {
-		t.Errorf("deleted she is %v\n%s", err, out)
+		t.Errorf("export of a deleted user: %v\n%s", err, out)
 	}
 	if !strings.HasPrefix(stderr, "All about ann@acme.example is in -: ") {
-		t.Errorf("said %q", stderr)
+		t.Errorf("stderr = %q", stderr)
 	}
 }

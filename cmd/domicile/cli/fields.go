@@ -52,7 +52,7 @@ func addFieldFlags(cmd *cobra.Command, requestType reflect.Type) fieldFlags {
 }
 
 // repeatableUsage is appended to the usage text of a list flag.
-const repeatableUsage = "; may be repeated, and replaces those that are there"
+const repeatableUsage = "; can be repeated, and replaces the existing values"
 
 // addFlag adds a flag for a field, and returns a getter for its value.
 func addFlag(cmd *cobra.Command, field *api.Field, name, usage string) func(*cobra.Command) (any, error) {
@@ -87,7 +87,7 @@ func addFlag(cmd *cobra.Command, field *api.Field, name, usage string) func(*cob
 		flags.Var(until, name, usage)
 		return func(*cobra.Command) (any, error) {
 			if !until.After(time.Now()) {
-				return nil, Usagef("--%s must be a time to come, such as 365d or 2030-01-31", name)
+				return nil, Usagef("--%s must be in the future, for example 365d or 2030-01-31", name)
 			}
 			return until.Time, nil
 		}
@@ -116,7 +116,7 @@ func addFlag(cmd *cobra.Command, field *api.Field, name, usage string) func(*cob
 		flags.Var(values, name, usage+repeatableUsage)
 		return func(*cobra.Command) (any, error) { return append([]string{}, *values.values...), nil }
 	default:
-		panic(fmt.Sprintf("no flag for a %s", field.Type))
+		panic(fmt.Sprintf("unsupported flag type %s", field.Type))
 	}
 }
 
@@ -133,7 +133,7 @@ func (c fieldFlags) request(cmd *cobra.Command, o api.Spec) (any, error) {
 	case isPatch:
 		body, err := c.body(cmd)
 		if err == nil && len(body) == 0 {
-			err = Usagef("say what to change; see %s --help", cmd.CommandPath())
+			err = Usagef("nothing to update; specify at least one flag (see %s --help)", cmd.CommandPath())
 		}
 		return body, err
 	}

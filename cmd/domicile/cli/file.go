@@ -53,7 +53,7 @@ func WriteFile(ctx context.Context, path string, write func(io.Writer) error) er
 		return err
 	default:
 		if _, err := os.Lstat(path); err == nil {
-			return fmt.Errorf("%s is a link to what does not exist", path)
+			return fmt.Errorf("%s is a symbolic link to a file that does not exist", path)
 		}
 	}
 	f, err := newfile.Create(path)
@@ -120,7 +120,7 @@ func writeOutputDir(path string, write func(*outputDir) error) (err error) {
 		return mkdirErr
 	}
 	if entries, err := os.ReadDir(path); err != nil || len(entries) > 0 {
-		return fmt.Errorf("%s is there already, and is no empty directory: choose another name", path)
+		return fmt.Errorf("%s already exists and is not an empty directory; choose another name", path)
 	}
 	f := &outputDir{path: path}
 	defer func() {

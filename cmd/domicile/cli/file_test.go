@@ -47,7 +47,7 @@ func TestBackupCreate_writesOnlyBackupToStdout(t *testing.T) {
 	for _, to := range []string{"-", "STDOUT"} {
 		out, stderr := s.runSplitOutput("backup", "create", "--out", to)
 		if !strings.Contains(out, "cluster-1") || strings.Contains(out, "verified") || !strings.Contains(stderr, "verified") {
-			t.Errorf("--out %s: %.40q, and notes %q", to, out, stderr)
+			t.Errorf("--out %s: stdout %.40q, stderr %q", to, out, stderr)
 		}
 	}
 	if left, err := os.ReadDir("."); err != nil || len(left) > 0 {
@@ -75,7 +75,7 @@ func TestWriteFile_keepsPipesAndSymlinks(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := <-read; got != "new" {
-		t.Errorf("the pipe carried %q", got)
+		t.Errorf("read %q from the pipe", got)
 	}
 	if info, err := os.Lstat(pipe); err != nil || info.Mode().Type() != os.ModeNamedPipe {
 		t.Errorf("the pipe is %v, %v", info.Mode(), err)
@@ -83,31 +83,31 @@ func TestWriteFile_keepsPipesAndSymlinks(t *testing.T) {
 
 	broken := errors.New("broken")
 	if err := WriteFile(t.Context(), link, func(w io.Writer) error { return errors.Join(write(w), broken) }); !errors.Is(err, broken) {
-		t.Errorf("half a file: %v", err)
+		t.Errorf("partial write: %v", err)
 	}
 	if text, _ := os.ReadFile(file); string(text) != "old" {
-		t.Errorf("half a file replaced an old one: %q", text)
+		t.Errorf("a partial write replaced the old file: %q", text)
 	}
 	if err := WriteFile(t.Context(), link, write); err != nil {
 		t.Fatal(err)
 	}
 	if to, err := os.Readlink(link); err != nil || to != "file" {
-		t.Errorf("the link leads to %q, %v", to, err)
+		t.Errorf("the link points to %q, %v", to, err)
 	}
 	if text, _ := os.ReadFile(file); string(text) != "new" {
-		t.Errorf("the link leads to %q", text)
+		t.Errorf("the link's target contains %q", text)
 	}
 	if err := WriteFile(t.Context(), dir, write); err == nil || !strings.Contains(err.Error(), "is a directory") {
 		t.Errorf("a directory: %v", err)
 	}
 	if err := WriteFile(t.Context(), filepath.Join(dir, "nowhere"), write); err == nil || !strings.Contains(err.Error(), "does not exist") {
-		t.Errorf("a link to nothing: %v", err)
+		t.Errorf("dangling link: %v", err)
 	}
 
 	shortCtx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
 	if err := WriteFile(shortCtx, pipe, write); !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("a pipe that nobody reads: %v", err)
+		t.Errorf("pipe without a reader: %v", err)
 	}
 	_, _ = os.OpenFile(pipe, os.O_RDONLY|unix.O_NONBLOCK, 0) // unblocks the goroutine that is waiting to open the pipe
 }
@@ -137,6 +137,6 @@ func TestOutput_escapesControlCharacters(t *testing.T) {
 		}
 	}
 	if got := ErrorMessage(errors.New("one \x1b[1m\ntwo")); got != "one \\x1b[1m\ntwo" {
-		t.Errorf("a complaint: %q", got)
+		t.Errorf("error message = %q", got)
 	}
 }

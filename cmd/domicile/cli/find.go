@@ -64,7 +64,7 @@ func (c *client) resolveID(ctx context.Context, o api.Spec, organization, listPa
 	case kind == "team":
 		return resolveTeam(ctx, c, listPath, name)
 	case name == "":
-		return "", Usagef("%s is empty", argPlaceholder(kind))
+		return "", Usagef("%s must not be empty", argPlaceholder(kind))
 	}
 	return name, nil
 }

@@ -27,9 +27,8 @@ type importFlags struct {
 func newImportCommand() *cobra.Command {
 	t, flags := new(target), new(importFlags)
 	cmd := &cobra.Command{
-		Use: "import [FILE...]", Short: "Import people, teams, connections and SCIM endpoints from another service", Args: ValidateArgs(cobra.ArbitraryArgs),
-		Long: "Reads Keycloak's realm export (a file or its directory), tables as CSV, and saved SCIM lists; - is standard input.\n" +
-			"It adds what is missing and mails nobody. Run it again if it was interrupted. The exit status is 1 if a row could not come.",
+		Use: "import [FILE...]", Short: "Import users, teams, connections and SCIM endpoints from another service", Args: ValidateArgs(cobra.ArbitraryArgs),
+		Long: "Imports Keycloak realm exports (a file or a directory), CSV files and saved SCIM lists. Use - for standard input.\nThe import adds what is missing and sends no email. If it is interrupted, run it again.\nThe exit status is 1 if any row could not be imported.",
 		Example: "domicile import users.csv --organization acme --dry-run\ndomicile import keycloak-export/\n" +
 			"domicile import users.json groups.json --organization acme --scim-path /scim/v2 --scim-token-file acme.token",
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -53,17 +52,17 @@ func newImportCommand() *cobra.Command {
 	}
 	t.addFlags(cmd)
 	f := cmd.Flags()
-	f.BoolVar(&flags.dryRun, "dry-run", false, "only tell what would come, and what would not")
-	f.StringVar(&flags.Organization, "organization", "", "slug, id or reference id of the organization of rows that name none")
-	f.BoolVar(&flags.CreateOrganizations, "create-organizations", false, "make the organizations that a table names, if they are not there")
-	f.StringArrayVar(&flags.columns, "column", nil, "`FIELD=HEADER`: the column that has a field; NAME= skips the field or column of that name")
-	f.BoolVar(&flags.TrustEmails, "trust-emails", false, "count addresses as verified although the files mark them as unverified")
-	f.BoolVar(&flags.LDAPUsers, "ldap-users", false, "also import the users that Keycloak copied from LDAP or another user storage")
-	f.StringVar(&flags.Realm, "realm", "", "the realm to take from an export with several")
+	f.BoolVar(&flags.dryRun, "dry-run", false, "show what would and would not be imported, without changing anything")
+	f.StringVar(&flags.Organization, "organization", "", "slug, ID or reference ID of the organization for rows that do not specify one")
+	f.BoolVar(&flags.CreateOrganizations, "create-organizations", false, "create the organizations named in a CSV file if they do not exist")
+	f.StringArrayVar(&flags.columns, "column", nil, "map a field to a CSV column, as `FIELD=HEADER`; NAME= skips the field or column with that name")
+	f.BoolVar(&flags.TrustEmails, "trust-emails", false, "treat email addresses as verified even if the files mark them as unverified")
+	f.BoolVar(&flags.LDAPUsers, "ldap-users", false, "also import users that Keycloak copied from LDAP or another user storage provider")
+	f.StringVar(&flags.Realm, "realm", "", "realm to import if the export contains several")
 	f.StringVar(&flags.SCIM.Path, "scim-path", "", "base path at which identity providers call your SCIM endpoint, such as /scim/v2")
-	f.StringVar(&flags.tokenFile, "scim-token-file", "", "file with the organization's SCIM token; only its hash is sent")
-	f.StringVar(&flags.SCIM.TokenSHA256, "scim-token-sha256", "", "SHA-256 of the organization's SCIM token, in hex or base64")
-	f.BoolVar(&flags.SCIMReferences, "scim-ids-are-yours", false, "the ids in SCIM lists are those of your own tables: make them reference ids too")
+	f.StringVar(&flags.tokenFile, "scim-token-file", "", "file that contains the organization's SCIM token; only its hash is sent")
+	f.StringVar(&flags.SCIM.TokenSHA256, "scim-token-sha256", "", "SHA-256 hash of the organization's SCIM token, in hex or base64")
+	f.BoolVar(&flags.SCIMReferences, "scim-ids-are-yours", false, "also use the IDs in SCIM lists as reference IDs, if they come from your own database")
 	return cmd
 }
 
@@ -71,7 +70,7 @@ func newImportCommand() *cobra.Command {
 func (f *importFlags) parse(files int) (err error) {
 	for _, column := range f.columns {
 		if name, header, ok := strings.Cut(column, "="); !ok || f.SetColumn(name, header) != nil {
-			return Usagef("--column is FIELD=HEADER, with one of the fields %s", strings.Join(importfile.Fields(), ", "))
+			return Usagef("--column must be FIELD=HEADER, where FIELD is one of %s", strings.Join(importfile.Fields(), ", "))
 		}
 	}
 	if f.SCIM.Path, err = importfile.ParseSCIMPath(f.SCIM.Path); err != nil {
@@ -82,9 +81,9 @@ func (f *importFlags) parse(files int) (err error) {
 	}
 	switch {
 	case f.tokenFile != "" && f.SCIM.TokenSHA256 != "":
-		return Usagef("give the token or its hash, not both")
+		return Usagef("specify either --scim-token-file or --scim-token-sha256, not both")
 	case files == 0 && f.tokenFile+f.SCIM.TokenSHA256+f.SCIM.Path == "":
-		return Usagef("name the files to import")
+		return Usagef("specify at least one file to import")
 	case f.tokenFile == "":
 		return nil
 	}
@@ -114,7 +113,7 @@ func readImportFiles(paths []string, stdin io.Reader) (files []importfile.File, 
 			}
 		}
 		if len(names) == 0 {
-			return nil, fmt.Errorf("%s has no file that ends in .json or .csv", path)
+			return nil, fmt.Errorf("%s contains no .json or .csv files", path)
 		}
 		for _, name := range names {
 			content, err := readImportFile(name, stdin)
@@ -139,7 +138,7 @@ func readImportFile(name string, stdin io.Reader) ([]byte, error) {
 		defer file.Close()
 		in = file
 	}
-	tooLarge := fmt.Errorf("%s is larger than %d MiB: split it", name, maxImportFileSize>>20)
+	tooLarge := fmt.Errorf("%s is larger than %d MiB; split it into smaller files", name, maxImportFileSize>>20)
 	if file, ok := in.(*os.File); ok {
 		if info, err := file.Stat(); err == nil && info.Size() > maxImportFileSize {
 			return nil, tooLarge

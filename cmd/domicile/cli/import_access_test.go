@@ -198,7 +198,7 @@ func TestImport_scimIDKeepsNameAddressAndState(t *testing.T) {
 		t.Errorf("Ann has changed: %s", document)
 	}
 	if ann.Source != directory.SourceSCIM || o.SCIMID(ann.ID) != "s1" || ann.ExternalID != "e1" {
-		t.Errorf("Ann was not handed over: %s", document)
+		t.Errorf("Ann was not converted to a SCIM user: %s", document)
 	}
 }
 

@@ -57,7 +57,7 @@ func (s *shell) importedUser(slug, referenceID string) (*state.Organization, *di
 	id, _ := o.ByReferenceID(directory.ReferenceUser, referenceID)
 	user, ok := o.User(directory.ResourceID(id))
 	if !ok {
-		s.t.Fatalf("nobody in %s has the reference id %s", slug, referenceID)
+		s.t.Fatalf("no user in %s has the reference ID %s", slug, referenceID)
 	}
 	return o, user
 }
@@ -91,7 +91,7 @@ func (r importResult) wantCounts(t *testing.T, kind string, want map[string]int)
 func (r importResult) wantFinding(t *testing.T, where, reason string) {
 	t.Helper()
 	if !slices.ContainsFunc(r.Findings, func(f importfile.Finding) bool { return f.Where == where && strings.Contains(f.Why, reason) }) {
-		t.Errorf("nothing says %q of %s: %+v", reason, where, r.Findings)
+		t.Errorf("no finding contains %q for %s: %+v", reason, where, r.Findings)
 	}
 }
 
@@ -110,11 +110,11 @@ func TestImport_table(t *testing.T) {
 	before := s.ledgerView()
 	dryRun := s.runImport(1, file, "--dry-run")
 	if s.ledgerView().Seq() != before.Seq() {
-		t.Fatal("the dry run wrote")
+		t.Fatal("the dry run wrote to the ledger")
 	}
 	applied := s.runImport(1, file)
 	if !slices.Equal(dryRun.Findings, applied.Findings) || !maps.EqualFunc(dryRun.Counts, applied.Counts, maps.Equal) {
-		t.Errorf("the dry run said\n%+v\nand the import\n%+v", dryRun, applied)
+		t.Errorf("the dry run reported\n%+v\nbut the import reported\n%+v", dryRun, applied)
 	}
 	applied.wantCounts(t, "people", map[string]int{"created": 4, "refused": 2})
 	applied.wantCounts(t, "teams", map[string]int{"created": 2})
@@ -125,16 +125,16 @@ func TestImport_table(t *testing.T) {
 	s.wantTeam("acme", "Sales", "ann@acme.example member", "bob@acme.example member")
 	o, ann := s.importedUser("acme", "1")
 	if kind, _ := o.AccountKind("ann@acme.example"); ann.DisplayName != "Ann Lee" || kind != directory.AccountInvited {
-		t.Errorf("Ann is %+v, and cannot sign in with a mailed code", ann)
+		t.Errorf("Ann is %+v, and cannot sign in with an emailed code", ann)
 	}
 	if grant, ok := o.Grant(&directory.Grant{User: ann.Number, Role: directory.RoleAdministrator}); !ok || grant.Role != directory.RoleAdministrator {
-		t.Error("Ann is no administrator")
+		t.Error("Ann is not an administrator")
 	}
 	if _, cy := s.importedUser("acme", "3"); cy.Active {
 		t.Error("Cy is active")
 	}
 	if s.ledgerView().MessageCount() != before.MessageCount() {
-		t.Error("somebody is mailed")
+		t.Error("the import queued an email")
 	}
 
 	s.run("user", "delete", "acme", "bob@acme.example", "--yes")
@@ -145,7 +145,7 @@ func TestImport_table(t *testing.T) {
 	second.wantFinding(t, "users.csv:3", "was deleted here")
 	second.wantFinding(t, "users.csv:7", "was deleted here")
 	if s.ledgerView().Seq() != before.Seq() {
-		t.Error("the second run wrote")
+		t.Error("the second run wrote to the ledger")
 	}
 
 	s.runImport(1, file, "--create-organizations").wantCounts(t, "organizations", map[string]int{"created": 1, "unchanged": 1})
@@ -172,7 +172,7 @@ func TestImport_resumesAfterFailure(t *testing.T) {
 	s.ledger.BeforeApply(nil)
 	report := s.runImport(0, file, "--organization", "acme")
 	if people := report.Counts["people"]; people["unchanged"] == 0 || people["created"] == 0 {
-		t.Errorf("the second run did not go on: %v", people)
+		t.Errorf("the second run did not resume: %v", people)
 	}
 	if o, _ := s.importedUser("acme", "519"); o.UserCount(directory.SourceInvited) != 520 || o.GrantCount() != 520 {
 		t.Errorf("%d people, %d memberships", o.UserCount(directory.SourceInvited), o.GrantCount())
@@ -254,7 +254,7 @@ func TestImport_keycloak(t *testing.T) {
 	dir := writeKeycloakExport(t, provider.Issuer())
 	s.runImport(1, dir, "--dry-run").wantCounts(t, "people", map[string]int{"created": 3})
 	if s.ledgerView().OrganizationCount() != 0 {
-		t.Fatal("the dry run made an organization")
+		t.Fatal("the dry run created an organization")
 	}
 	report := s.runImport(1, dir)
 	report.wantCounts(t, "connections", map[string]int{"created": 1, "refused": 1})
@@ -266,14 +266,14 @@ func TestImport_keycloak(t *testing.T) {
 	acme, ann := s.importedUser("acme", annID)
 	_, bob := s.importedUser("acme", bobID)
 	if _, twin := s.importedUser("beta", bobID); ann.ID != annID || bob.ID != bobID || twin.ID == bobID || acme.Record().ReferenceID != "o1" {
-		t.Errorf("the ids are %s, %s and %s", ann.ID, bob.ID, twin.ID)
+		t.Errorf("the IDs are %s, %s and %s", ann.ID, bob.ID, twin.ID)
 	}
 	if kind, _ := acme.AccountKind("ann@acme.example"); kind != directory.AccountNone || s.ledgerView().MessageCount() != 0 {
-		t.Error("Ann can go round her provider, or somebody is mailed")
+		t.Error("Ann can bypass her identity provider, or the import queued an email")
 	}
 	seq := s.ledgerView().Seq()
 	if s.runImport(1, dir); s.ledgerView().Seq() != seq {
-		t.Error("the second run wrote")
+		t.Error("the second run wrote to the ledger")
 	}
 
 	connection := slices.Collect(acme.Connections())[0]
@@ -388,7 +388,7 @@ func TestImport_takesOverSCIMEndpoint(t *testing.T) {
 			s.ledger.MustApply("", &command.TouchTokens{Uses: []command.TokenUse{{Organization: o.Record().ID, ID: token.ID, At: token.Created}}})
 			seq := s.ledgerView().Seq()
 			if s.runImport(1, args...); s.ledgerView().Seq() != seq {
-				t.Error("an import that came too late has undone what the identity provider did")
+				t.Error("a late import reverted the identity provider's changes")
 			}
 		})
 	}

@@ -14,7 +14,7 @@ import (
 // newImportField matches the import fields that v0.13 nodes reject.
 var newImportField = regexp.MustCompile(`\.(ignore_names|email_unverified|provider_pending|keep_attributes)$`)
 
-const upgradeHint = "import again once all nodes of the region run this release"
+const upgradeHint = "import again after all nodes of the region have been upgraded to this release"
 
 // isNewFieldError reports whether err means that a v0.13 node rejected an import field that it does not know.
 func isNewFieldError(err error) bool {
@@ -56,9 +56,9 @@ func (r *importRun) postCompatible(part api.ImportPart) (api.ImportOutcomes, err
 func upgradeReason(person api.ImportPerson) string {
 	switch {
 	case person.EmailUnverified != nil && *person.EmailUnverified:
-		return "the address is unverified, which the region cannot record yet"
+		return "the email address is unverified, which the region cannot record yet"
 	case person.ProviderPending:
-		return "the person's provider has no connection, and the region would let them sign in with a code by email"
+		return "the user's identity provider has no connection, so the region would let them sign in with an email code"
 	}
 	return ""
 }
@@ -74,12 +74,12 @@ func (r *importRun) checkNameMatch(org api.ImportOrganization) (reason string, e
 	err = r.client.call(r.cmd.Context(), http.MethodGet, api.OrganizationsPath+"/"+out.Organization.ID, nil, &found)
 	switch {
 	case errorStatus(err) == http.StatusForbidden:
-		return "the region might match an organization by its name: give the key the right organizations:read, or " + upgradeHint, nil
+		return "the region might match an organization by name; grant the API key the organizations:read permission, or " + upgradeHint, nil
 	case err != nil:
 		return "", err
 	case slices.Contains([]string{found.ID, found.Slug}, directory.Fold(org.KnownAs)),
 		found.ReferenceID != "" && slices.Contains([]string{org.ReferenceID, org.KnownAs}, found.ReferenceID):
 		return "", nil
 	}
-	return fmt.Sprintf("the region would match organization %s by its name: %s", found.Slug, upgradeHint), nil
+	return fmt.Sprintf("the region would match organization %s by name; %s", found.Slug, upgradeHint), nil
 }

@@ -45,7 +45,7 @@ func runImport(cmd *cobra.Command, t *target, c *client, plan *importfile.Plan, 
 	var runErr error
 	for _, o := range plan.Organizations {
 		if err := r.importOrganization(o); err != nil {
-			runErr = fmt.Errorf("the import stopped at %s; run it again to go on: %w", o.What, err)
+			runErr = fmt.Errorf("the import stopped at %s; run it again to continue: %w", o.What, err)
 			break
 		}
 	}
@@ -83,7 +83,7 @@ func (r *importRun) importOrganization(o *importfile.Organization) error {
 		return err
 	}
 	if r.recordOutcome("organizations", &o.Source, out.Organization); out.Organization.Outcome == api.ImportRefused {
-		outcome := rejectedOutcome("its organization did not come")
+		outcome := rejectedOutcome("the user's organization was not imported")
 		for _, person := range o.People {
 			r.recordOutcome("people", &person.Source, outcome)
 		}
@@ -131,7 +131,7 @@ func (r *importRun) importConnection(o *importfile.Organization, c *importfile.C
 			continue
 		}
 		person.Accounts, person.ProviderPending = remaining, person.ProviderOnly
-		r.addFinding(importfile.Finding{Source: person.Source, Why: "without the account at " + c.What + ", whose connection did not come"})
+		r.addFinding(importfile.Finding{Source: person.Source, Why: "skipped the linked account at " + c.What + ", whose connection was not imported"})
 	}
 	return nil
 }
@@ -176,7 +176,7 @@ func (r *importRun) addFinding(f importfile.Finding) {
 
 func (r *importRun) addProgress(people int) {
 	if r.done += people; time.Since(r.lastProgress) >= 2*time.Second {
-		r.cmd.PrintErrf("%d of %d people\n", min(r.done, r.people), r.people)
+		r.cmd.PrintErrf("%d of %d users\n", min(r.done, r.people), r.people)
 		r.lastProgress = time.Now()
 	}
 }
@@ -192,7 +192,7 @@ func (r *importReport) countRejected() (n int) {
 
 func (r *importReport) rejectionError() error {
 	if n := r.countRejected(); n > 0 {
-		return fmt.Errorf("rows that were refused: %d; see above", n)
+		return fmt.Errorf("rows rejected: %d; see above for details", n)
 	}
 	return nil
 }
@@ -208,7 +208,7 @@ func (r *importRun) print(t *target) error {
 		}
 		fmt.Fprintln(w)
 	}
-	counts := table{headers: []string{"", "CREATED", "COMPLETED", "UNCHANGED"}, emptyText: "Nothing came."}
+	counts := table{headers: []string{"", "CREATED", "COMPLETED", "UNCHANGED"}, emptyText: "Nothing was imported."}
 	for _, kind := range []string{"organizations", "connections", "teams", "people", "SCIM endpoints"} {
 		if n := r.Counts[kind]; n != nil {
 			counts.rows = append(counts.rows, []string{kind, strconv.Itoa(n[api.ImportCreated]), strconv.Itoa(n[api.ImportCompleted]), strconv.Itoa(n[api.ImportUnchanged])})
@@ -216,7 +216,7 @@ func (r *importRun) print(t *target) error {
 	}
 	err := t.print(w, nil, counts)
 	if r.DryRun {
-		r.cmd.PrintErrln("This was a dry run: nothing has changed.")
+		r.cmd.PrintErrln("This was a dry run; nothing was changed.")
 	}
 	return err
 }

@@ -21,7 +21,7 @@ type IssuerCheck struct {
 func NewIssuerCheck(cmd *cobra.Command) *IssuerCheck {
 	c := new(IssuerCheck)
 	c.addFlags(cmd)
-	cmd.Flags().BoolVar(&c.enabled, "check-nodes", false, "with --finish: refuse unless every running node presents a certificate of the newest CA (implied by --url and --dev)")
+	cmd.Flags().BoolVar(&c.enabled, "check-nodes", false, "with --finish, fail unless every running node has a certificate from the newest CA (implied by --url and --dev)")
 	return c
 }
 
@@ -35,7 +35,7 @@ func (c *IssuerCheck) Requested() bool {
 // requested, Run only prints a warning.
 func (c *IssuerCheck) Run(cmd *cobra.Command, issuer string) error {
 	if !c.Requested() {
-		cmd.PrintErrln("The running nodes were not checked; one that still has its old certificate will be cut off. Add --check-nodes to check them.")
+		cmd.PrintErrln("The running nodes were not checked. Any node that still has its old certificate will be disconnected. Add --check-nodes to check them.")
 		return nil
 	}
 	region, err := callOperation(&c.target, cmd, api.Do.ListMembers, nil, nil)
@@ -47,14 +47,14 @@ func (c *IssuerCheck) Run(cmd *cobra.Command, issuer string) error {
 
 func checkIssuers(members []api.Member, issuer string) error {
 	if len(members) == 0 {
-		return errors.New("the node that responded is not a member yet; ask another one")
+		return errors.New("the node that responded has not joined the region yet; try another node")
 	}
 	var problems []string
 	for _, m := range members {
 		switch {
 		case m.Issuer == issuer:
 		case m.Issuer != "":
-			problems = append(problems, fmt.Sprintf("%s presents a certificate of CA %s: copy its new certificate and key to it", m.Node, m.Issuer))
+			problems = append(problems, fmt.Sprintf("%s has a certificate from CA %s: copy the new certificate and key to that node", m.Node, m.Issuer))
 		case m.State == "down":
 			problems = append(problems, m.Node+" does not respond: start it, or remove it from the region")
 		default:
@@ -62,7 +62,7 @@ func checkIssuers(members []api.Member, issuer string) error {
 		}
 	}
 	if len(problems) > 0 {
-		return fmt.Errorf("nothing was dropped, because not every node has a certificate of the newest CA %s: %s", issuer, sanitize(strings.Join(problems, "; ")))
+		return fmt.Errorf("no CA was removed, because not every node has a certificate from the newest CA %s: %s", issuer, sanitize(strings.Join(problems, "; ")))
 	}
 	return nil
 }

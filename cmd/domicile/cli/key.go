@@ -12,18 +12,18 @@ func newKeyCommand() *cobra.Command {
 	t, do := new(target), api.Do
 	n := resource[api.CreatedKey]{
 		target: t, columns: "NAME name, ENDS WITH hint, RIGHTS rights, LIMITED TO organizations, MADE BY created_by, MAKER LEFT creator_left, " +
-			"LAST USED last_used_at, EXPIRES expires_at, ID id", emptyText: "No keys.", firstRows: "key",
+			"LAST USED last_used_at, EXPIRES expires_at, ID id", emptyText: "No API keys.", firstRows: "key",
 	}
 	descendants := resource[api.KeyDescendant]{
 		target: t, columns: "NAME name, KIND kind, ORGANIZATION organization, MADE BY created_by, EXPIRES expires_at, ID id",
-		emptyText: "It created no keys or setup links that are still valid.",
+		emptyText: "This API key has not created any API keys or setup links that are still valid.",
 	}
-	cmd := newCommandGroup("key", "Keys of the API for programs: each may do what its rights say", t,
-		newShowCommand(n, "create", do.CreateKey, "Make a key and show it, this once", "domicile key create --name Payroll --right people:read --right teams:write --expires-in 90d"),
-		newListCommand(n, "list", do.ListKeys, "List keys, and the browsers in which the console was opened"),
-		newListCommand(descendants, "descendants", do.ListKeyDescendants, "List the keys and setup links that a key created, directly or through other keys"),
+	cmd := newCommandGroup("key", "Manage API keys and their permissions", t,
+		newShowCommand(n, "create", do.CreateKey, "Create an API key and show it once", "domicile key create --name Payroll --right people:read --right teams:write --expires-in 90d"),
+		newListCommand(n, "list", do.ListKeys, "List API keys and the browsers that are signed in to the console"),
+		newListCommand(descendants, "descendants", do.ListKeyDescendants, "List the API keys and setup links that an API key created, directly or through other keys"),
 		newKeyRevokeCommand(descendants))
-	cmd.PersistentFlags().StringVar(&t.owner, "of", "", "organization whose key it is: it acts as an owner there (the region's when not given)")
+	cmd.PersistentFlags().StringVar(&t.owner, "of", "", "organization that the API key belongs to and acts as an owner of (default: the region)")
 	return cmd
 }
 
@@ -37,16 +37,16 @@ func newKeyRevokeCommand(n resource[api.KeyDescendant]) *cobra.Command {
 			return err
 		}
 		if listErr != nil {
-			cmd.PrintErrf("Could not list what the key created: %s\n", sanitize(listErr.Error()))
+			cmd.PrintErrf("Could not list the API keys and setup links that this key created: %s\n", sanitize(listErr.Error()))
 		}
 		out, message := cmd.OutOrStdout(), "Key "+args[0]+" is revoked."
 		switch cascade := cmd.Flag("cascade").Value.String() == "true"; {
 		case len(created.Descendants) == 0:
 			return n.target.PrintResult(out, "%s", message)
 		case cascade:
-			message += " So are the keys and setup links that it created."
+			message += " The API keys and setup links that it created are also revoked."
 		default:
-			message += " The keys and setup links that it created still work; to revoke them, repeat the command with --cascade."
+			message += " The API keys and setup links that it created still work; to revoke them, repeat the command with --cascade."
 		}
 		if !n.target.IsJSON() {
 			if err := n.target.PrintResult(out, "%s", message); err != nil {
@@ -65,18 +65,17 @@ func newSetupLinkCommand() *cobra.Command {
 	n := resource[api.CreatedSetupLink]{
 		target: t, columns: "FOR name, STEPS steps, MADE BY created_by, OPENED opened_at, EXPIRES expires_at, ID id", emptyText: "No setup links.", firstRows: "url",
 	}
-	return newCommandGroup("setup-link", "Links for an organization's administrators without an account, who connect its identity provider", t,
-		newShowCommand(n, "create", do.CreateSetupLink, "Make a link and show it, this once", "domicile setup-link create acme --name it@acme.example --step sign-in --step domains"),
+	return newCommandGroup("setup-link", "Manage setup links, which let administrators without an account connect their identity provider", t,
+		newShowCommand(n, "create", do.CreateSetupLink, "Create a setup link and show it once", "domicile setup-link create acme --name it@acme.example --step sign-in --step domains"),
 		newListCommand(n, "list", do.ListSetupLinks, ""),
-		newActionCommand(t, "revoke", do.RevokeSetupLink, "Refuse a link, and whoever opened it, from now on", "Link %s is revoked."))
+		newActionCommand(t, "revoke", do.RevokeSetupLink, "Revoke a setup link and sign out anyone who opened it", "Revoked setup link %s."))
 }
 
 func newConsoleCommand() *cobra.Command {
 	t := new(target)
 	cmd := &cobra.Command{
 		Use: "console", Short: "Print a link that opens the console in your browser", Args: ValidateArgs(cobra.NoArgs),
-		Long: "Prints a link that opens the console in one browser, once, within ten minutes. The browser acts as the operator for 12 hours,\n" +
-			"or until domicile key revoke ends that.",
+		Long: "Prints a single-use link that opens the console in a browser. The link expires after ten minutes. The browser is\nsigned in as the operator for 12 hours, or until you sign it out with domicile key revoke.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			link, err := callOperation(t, cmd, api.Do.CreateConsoleLink, nil, nil)
 			if err != nil {

@@ -18,7 +18,7 @@ func TestKey(t *testing.T) {
 		t.Errorf("with the key: exit %d: %s%s", code, out, stderr)
 	}
 	if _, stderr, code := s.runRaw("", "key", "list", "--url", s.url, "--token-file", file); code != 1 || !strings.Contains(stderr, "limited to some organizations") {
-		t.Errorf("what the key may not: exit %d: %s", code, stderr)
+		t.Errorf("request without permission: exit %d: %s", code, stderr)
 	}
 	s.runJSON(&owned, "key", "create", "--of", "acme", "--name", "HR", "--right", "people:write")
 	if list := s.run("key", "list"); !strings.Contains(list, "Payroll") || strings.Contains(list, "HR") || strings.Contains(list, string(key.Secret)) {
@@ -63,7 +63,7 @@ func TestSetupLink(t *testing.T) {
 	s.run("org", "create", "acme")
 	created := s.run("setup-link", "create", "acme", "--step", "sign-in", "--name", "it@acme.example", "--return-url", "https://product.example/")
 	if !strings.Contains(created, "https://us.example.com/enter/dom_us_link_") {
-		t.Errorf("made\n%s", created)
+		t.Errorf("unexpected output:\n%s", created)
 	}
 	var links []api.SetupLink
 	if s.runJSON(&links, "setup-link", "list", "acme"); len(links) != 1 || links[0].Name != "it@acme.example" {

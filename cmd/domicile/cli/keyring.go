@@ -16,19 +16,17 @@ import (
 func NewKeyringCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "rotate-keyring",
-		Short: "Add a key to a keyring file, make it the active one, and retire the old one",
-		Long: "Rotates the keys of a region in steps, so that no node meets a key that it lacks. First run it without\n" +
-			"--activate: the new key is added and the old one stays active; give the file to every node, which loads it\n" +
-			"without a restart. Then run it with --activate KEY and distribute the file again. --reseal, --status and --remove ask the region.",
-		Args: ValidateArgs(cobra.NoArgs),
+		Short: "Add a key to a keyring file, activate it, and retire the old key",
+		Long:  "Rotates a region's encryption keys in steps, so that no node encounters a key that it does not have. First, run the\ncommand without --activate. This adds a new key and leaves the old one active. Copy the file to every node; nodes\nload it without a restart. Then run the command with --activate KEY and distribute the file again.\nThe flags --reseal, --status and --remove need a running region.",
+		Args:  ValidateArgs(cobra.NoArgs),
 	}
 	t, f := new(target), cmd.Flags()
 	t.addFlags(cmd)
 	file := f.String("file", "keyring.json", "keyring file")
-	activate := f.String("activate", "", "id of the key to seal with from now on")
-	reseal := f.Bool("reseal", false, "have the region seal its stored secrets with the active key")
-	status := f.Bool("status", false, "show which nodes have each key, and what is left under it")
-	remove := f.String("remove", "", "id of a key to remove from the file, if nothing is left under it")
+	activate := f.String("activate", "", "ID of the key to use for encryption from now on")
+	reseal := f.Bool("reseal", false, "re-encrypt the region's stored secrets with the active key")
+	status := f.Bool("status", false, "show which nodes have each key, and what is still encrypted with it")
+	remove := f.String("remove", "", "ID of a key to remove from the file; fails if data is still encrypted with it")
 	cmd.MarkFlagsMutuallyExclusive("activate", "reseal", "status", "remove")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		switch {
@@ -74,17 +72,17 @@ func (t *target) printKeyringStatus(cmd *cobra.Command, o api.Operation[api.None
 	for _, key := range ring.Keys {
 		state := "needed"
 		if key.Unused {
-			state = "nothing is left under it"
+			state = "no longer needed"
 		}
 		tbl.rows = append(tbl.rows, []string{
 			key.ID, orDash(strings.Join(key.Active, ", ")), fmt.Sprint(key.Secrets), fmt.Sprint(key.Backups), state, orDash(strings.Join(key.Loaded, ", ")),
 		})
 	}
 	for _, nodeErr := range ring.Errors {
-		cmd.PrintErrf("%s keeps its previous key ring: %s\n", sanitize(nodeErr.Node), sanitize(nodeErr.Error))
+		cmd.PrintErrf("%s is still using its previous keyring: %s\n", sanitize(nodeErr.Node), sanitize(nodeErr.Error))
 	}
 	if len(ring.Unknown) > 0 {
-		cmd.PrintErrf("Any key may still be needed by: %s\n", sanitize(strings.Join(ring.Unknown, ", ")))
+		cmd.PrintErrf("The following could not be checked and may still need any of the keys: %s\n", sanitize(strings.Join(ring.Unknown, ", ")))
 	}
 	return t.print(cmd.OutOrStdout(), ring, tbl)
 }
@@ -97,7 +95,7 @@ func (t *target) removeKey(cmd *cobra.Command, ring *seal.Keyring, id string) (*
 	}
 	status, err := callOperation(t, cmd, api.Do.GetKeyring, nil, nil)
 	if err == nil && !slices.ContainsFunc(status.Keys, func(key api.SealingKey) bool { return key.ID == id && key.Unused }) {
-		err = fmt.Errorf("key %s is still needed, or is not of this region: see --status", id)
+		err = fmt.Errorf("key %s is still needed or does not belong to this region; check with --status", id)
 	}
 	return next, err
 }

@@ -25,7 +25,7 @@ type kubernetesClient struct {
 }
 
 func addServiceAccountFlag(cmd *cobra.Command, account *string) {
-	cmd.Flags().StringVar(account, "service-account", "/var/run/secrets/kubernetes.io/serviceaccount", "`directory` with the pod's token, ca.crt and namespace")
+	cmd.Flags().StringVar(account, "service-account", "/var/run/secrets/kubernetes.io/serviceaccount", "`directory` that contains the pod's token, ca.crt and namespace files")
 }
 
 // newKubernetesClient returns a client that uses the service account in accountDir. Outside a pod, it returns a usage
@@ -45,7 +45,7 @@ func newKubernetesClient(accountDir, notInPod string) (*kubernetesClient, error)
 	}
 	roots := x509.NewCertPool()
 	if !roots.AppendCertsFromPEM([]byte(files["ca.crt"])) {
-		return nil, fmt.Errorf("read the service account: ca.crt in %s holds no certificate", accountDir)
+		return nil, fmt.Errorf("read the service account: ca.crt in %s contains no certificate", accountDir)
 	}
 	c := newClient("https://"+net.JoinHostPort(host, port), seal.NewSecret(files["token"]))
 	c.http.Transport = &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}}

@@ -15,7 +15,7 @@ import (
 // explainTeamOrRole prints why a user does or does not have a specific team or role.
 func (t *target) explainTeamOrRole(cmd *cobra.Command, args []string) error {
 	if name, _ := text.ParseName(args[2]); name == "" {
-		return Usagef("ROLE is empty")
+		return Usagef("ROLE must not be empty")
 	}
 	found, err := callOperation(t, cmd, api.Do.ExplainUserAccess, args[:2], url.Values{"of": {args[2]}})
 	if err != nil {
@@ -25,11 +25,11 @@ func (t *target) explainTeamOrRole(cmd *cobra.Command, args []string) error {
 	case "has":
 		return t.print(cmd.OutOrStdout(), found.Access, accessTable(&found.Access))
 	case "unknown":
-		return fmt.Errorf("there is no team %q, and no such role", args[2])
+		return fmt.Errorf("team or role %q not found", args[2])
 	case "filtered":
-		return t.PrintResult(cmd.OutOrStdout(), "There is no team %s: %s.", args[2], describeFilteredGroup(&found.Access.WithoutTeam[0]))
+		return t.PrintResult(cmd.OutOrStdout(), "Team %s does not exist: %s.", args[2], describeFilteredGroup(&found.Access.WithoutTeam[0]))
 	}
-	access := "a place in team " + found.TeamName
+	access := "membership in team " + found.TeamName
 	if found.Role != "" {
 		access = "the role " + found.Role
 	}
@@ -42,19 +42,19 @@ func describeMissingAccess(explanation *api.AccessExplanation) string {
 	for _, name := range explanation.Groups {
 		groups = append(groups, strconv.Quote(name))
 	}
-	mapped, pronoun := "group "+strings.Join(groups, "")+" leads there", "it"
+	mapped, pronoun := "group "+strings.Join(groups, "")+" is mapped to it", "it"
 	if len(groups) > 1 {
-		mapped, pronoun = "groups "+strings.Join(groups, ", ")+" lead there", "any of them"
+		mapped, pronoun = "groups "+strings.Join(groups, ", ")+" are mapped to it", "any of them"
 	}
 	switch explanation.Outcome {
 	case "deactivated":
-		return "the person is deactivated"
+		return "the user is deactivated"
 	case "unmapped":
-		return "no group leads there, and nobody gave it by hand"
+		return "no group is mapped to it, and it was not assigned manually"
 	case "waiting":
-		return mapped + ", but groups give nothing until domicile mapping activate"
+		return mapped + ", but group mappings have no effect until you run domicile mapping activate"
 	case "not_provisioned":
-		return mapped + ", but groups count only for people whom the identity provider created"
+		return mapped + ", but group mappings apply only to users provisioned by the identity provider"
 	}
-	return mapped + ", and the person is not in " + pronoun
+	return mapped + ", but the user is not in " + pronoun
 }

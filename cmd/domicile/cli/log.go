@@ -24,12 +24,12 @@ func newLogListCommand[In, Out, T any](n resource[T], o api.Operation[In, Out], 
 		case !*csv:
 			return n.list(cmd, o.Spec, args, query, *limit)
 		case cmd.Flags().Changed("limit") || n.target.IsJSON():
-			return Usagef("--csv writes all rows, and nothing but CSV: leave out --limit and --output")
+			return Usagef("--csv cannot be combined with --limit or --output, because it always writes all rows as CSV")
 		}
 		return n.target.writeCSV(cmd, o.Spec, args, query)
 	})
-	limit = cmd.Flags().Int("limit", 50, "how many rows; 0: all")
-	csv = cmd.Flags().Bool("csv", false, "write all rows as CSV, for a spreadsheet")
+	limit = cmd.Flags().Int("limit", 50, "maximum number of rows, or 0 for all")
+	csv = cmd.Flags().Bool("csv", false, "write all rows as CSV")
 	return cmd
 }
 
@@ -45,7 +45,7 @@ func (t *target) writeCSV(cmd *cobra.Command, o api.Spec, args []string, query u
 	}
 	defer body.Close()
 	if _, err := io.Copy(cmd.OutOrStdout(), body); err != nil {
-		return fmt.Errorf("the file was cut off: %w", err)
+		return fmt.Errorf("the CSV download was interrupted: %w", err)
 	}
 	return nil
 }
@@ -53,7 +53,7 @@ func (t *target) writeCSV(cmd *cobra.Command, o api.Spec, args []string, query u
 func newAuditCommand() *cobra.Command {
 	t := new(target)
 	n := resource[api.AuditRow]{
-		target: t, emptyText: "Nothing.", columns: "AT at, ACTOR actor, EVENT event, SUBJECT subject, DETAIL detail, BY actor_name, ABOUT subject_name, CHANGES",
+		target: t, emptyText: "No entries.", columns: "AT at, ACTOR actor, EVENT event, SUBJECT subject, DETAIL detail, BY actor_name, ABOUT subject_name, CHANGES",
 		computed: map[string]func(*api.AuditRow) string{"CHANGES": func(r *api.AuditRow) string {
 			changes := make([]string, len(r.Changes))
 			for i, change := range r.Changes {
@@ -64,7 +64,7 @@ func newAuditCommand() *cobra.Command {
 	}
 	list := newLogListCommand(n, api.Do.ListAudit, "List the audit log, newest first")
 	list.Use, list.Args = "list [ORGANIZATION]", ValidateArgs(cobra.MaximumNArgs(1))
-	list.Long = "List the audit log of an organization, newest first; without one that of the region itself."
+	list.Long = "Lists the audit log of an organization, newest first. Without ORGANIZATION, lists the region's audit log."
 	list.Example = "domicile audit list acme --user ann --since 2030-01-30 --until 2030-01-31\ndomicile audit list acme --csv > audit.csv"
-	return newCommandGroup("audit", "The audit log of an organization or of the region", t, list, newAuditExportCommand(t), newAuditVerifyCommand(t))
+	return newCommandGroup("audit", "Read, export and verify the audit log of an organization or the region", t, list, newAuditExportCommand(t), newAuditVerifyCommand(t))
 }

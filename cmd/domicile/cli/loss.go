@@ -14,16 +14,16 @@ import (
 func newLossCommand() *cobra.Command {
 	t := new(target)
 	n := resource[api.Loss]{
-		target: t, emptyText: "Nothing was taken away in 30 days.",
+		target: t, emptyText: "No access was lost in the last 30 days.",
 		columns: "ID id, BEGUN begun_at, PEOPLE people, PLACES memberships, MUCH much, RESTORED restored, BY actor, LAST last_at, MOSTLY why",
 	}
-	return newCommandGroup("loss", "What was taken away from people, and what was restored", t,
-		newListCommand(n, "list", api.Do.ListLosses, "List losses, the last first"), newLossGetCommand(t), newLossRestoreCommand(t), newLossEndCommand(t))
+	return newCommandGroup("loss", "Review and restore access that users lost", t,
+		newListCommand(n, "list", api.Do.ListLosses, "List losses, newest first"), newLossGetCommand(t), newLossRestoreCommand(t), newLossEndCommand(t))
 }
 
 func newLossGetCommand(t *target) *cobra.Command {
 	o := api.Do.GetLoss.Spec
-	return newOperationCommand("get", o, "Show who lost what, when, by whom and why", func(cmd *cobra.Command, args []string, _ any) error {
+	return newOperationCommand("get", o, "Show which users lost which access, and when, why and by whom it was removed", func(cmd *cobra.Command, args []string, _ any) error {
 		c, path, err := t.resolvePath(cmd, o, args)
 		if err != nil {
 			return err
@@ -38,7 +38,7 @@ func newLossGetCommand(t *target) *cobra.Command {
 
 // lostAccessTable returns a table with one row for each account, group, team or role that a user lost.
 func lostAccessTable(users []api.LossOfUser) table {
-	tbl := table{headers: []string{"USER", "NOW", "LOST", "AT", "WHY", "BY", "REQUEST", "ID"}, emptyText: "Nobody of them is there any more."}
+	tbl := table{headers: []string{"USER", "NOW", "LOST", "AT", "WHY", "BY", "REQUEST", "ID"}, emptyText: "None of the affected users exist anymore."}
 	for _, user := range users {
 		for _, item := range user.Lost {
 			at := ""
@@ -56,7 +56,7 @@ func describeLostAccess(item *api.LostThing) string {
 	desc := "account"
 	switch item.What {
 	case "group":
-		desc = "group " + cmp.Or(item.Name, "that is forgotten")
+		desc = "group " + cmp.Or(item.Name, "(name unknown)")
 	case "team":
 		desc = "team " + item.Name
 		if item.Role != "member" {
@@ -74,16 +74,15 @@ func describeLostAccess(item *api.LostThing) string {
 func newLossRestoreCommand(t *target) *cobra.Command {
 	n := resource[api.LossRestored]{target: t}
 	cmd := &cobra.Command{
-		Use: "restore ORGANIZATION LOSS-ID [ID|NAME|EMAIL...]", Short: "Give people back what they lost: all of them, or those named",
-		Long: "Places in groups stand beside what the identity provider says until it adds the person again, or until loss end. Teams and\n" +
-			"roles that went without that are given by hand. Nobody is reactivated; deleted people come back with domicile user restore.",
+		Use: "restore ORGANIZATION LOSS-ID [ID|NAME|EMAIL...]", Short: "Restore lost access for all affected users, or only for the specified ones",
+		Long:    "Restored group memberships apply in addition to those from the identity provider, until it adds the user to the\ngroup again or you run loss end. Teams and roles that were lost for other reasons are restored as manual\nassignments. Deactivated users are not reactivated. To restore deleted users, run domicile user restore.",
 		Example: "domicile loss restore acme 4711 ada@acme.example\ndomicile loss restore acme 4711 --group IT --since '2026-12-22 20:14:03Z'",
 		Args:    ValidateArgs(cobra.MinimumNArgs(2)),
 	}
-	people := cmd.Flags().StringArray("person", nil, "only this person, by id, name or e-mail address; may be repeated")
-	groups := cmd.Flags().StringArray("group", nil, "only what was lost through this group, by id or name; may be repeated")
-	since := cmd.Flags().String("since", "", "only what was lost from this day or time on, as loss get shows it")
-	until := cmd.Flags().String("until", "", "only what was lost up to the end of this day, or up to this time")
+	people := cmd.Flags().StringArray("person", nil, "restore only this user, by ID, name or email address (repeatable)")
+	groups := cmd.Flags().StringArray("group", nil, "restore only access that was lost through this group, by ID or name (repeatable)")
+	since := cmd.Flags().String("since", "", "restore only access that was lost at or after this date or time, as shown by loss get")
+	until := cmd.Flags().String("until", "", "restore only access that was lost up to this time, or up to the end of this date")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		ids, err := t.resolveUsers(cmd, args[0], append(args[2:], *people...)...)
 		if err != nil {
@@ -122,7 +121,7 @@ func parseTimeFlag(flag, value string, normalize func(string) (string, error)) (
 
 func newLossEndCommand(t *target) *cobra.Command {
 	return &cobra.Command{
-		Use: "end ORGANIZATION LOSS-ID [ID|NAME|EMAIL...]", Short: "Take away again what was restored of a loss: from everybody, or from the people named",
+		Use: "end ORGANIZATION LOSS-ID [ID|NAME|EMAIL...]", Short: "Revoke the access that was restored from a loss, for all users or only the specified ones",
 		Args: ValidateArgs(cobra.MinimumNArgs(2)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ids, err := t.resolveUsers(cmd, args[0], args[2:]...)
@@ -137,7 +136,7 @@ func newLossEndCommand(t *target) *cobra.Command {
 					return err
 				}
 			}
-			return t.PrintResult(cmd.OutOrStdout(), "What was restored from loss %s has ended.", args[1])
+			return t.PrintResult(cmd.OutOrStdout(), "Revoked the access that was restored from loss %s.", args[1])
 		},
 	}
 }

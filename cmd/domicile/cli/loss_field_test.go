@@ -34,7 +34,7 @@ func TestLoss_explainsAndRestoresAfterGroupRename(t *testing.T) {
 	}})
 	for _, name := range []string{"Standort A", "site-a"} {
 		if out := s.run("explain", "acme", "p1@acme.example", name); !strings.Contains(out, `which was "site-a", makes none: the filter site-* leaves it out`) {
-			t.Errorf("explain %s says\n%s", name, out)
+			t.Errorf("explain %s printed\n%s", name, out)
 		}
 	}
 	var losses []api.Loss
@@ -43,10 +43,10 @@ func TestLoss_explainsAndRestoresAfterGroupRename(t *testing.T) {
 	}
 	loss := losses[0].ID
 	if head, _, _ := strings.Cut(s.run("loss", "list", "acme"), "\n"); !strings.HasPrefix(strings.Join(strings.Fields(head), " "), "ID BEGUN PEOPLE PLACES MUCH RESTORED BY") {
-		t.Errorf("released columns moved, by which scripts find them: %s", head)
+		t.Errorf("the column order changed, which breaks scripts: %s", head)
 	}
 	if out := s.run("loss", "get", "acme", loss); strings.Count(out, "the group site-a was renamed to Standort A, which the filter site-* excludes") != 3 {
-		t.Errorf("loss get says\n%s", out)
+		t.Errorf("loss get printed\n%s", out)
 	}
 	s.expectError(2, `--since: "yesterday" is no time`, "loss", "restore", "acme", loss, "--since", "yesterday")
 	s.expectError(1, "nobody lost anything through a group", "loss", "restore", "acme", loss, "--group", "site-b")
@@ -61,7 +61,7 @@ func TestLoss_explainsAndRestoresAfterGroupRename(t *testing.T) {
 		}
 	}
 	if out := s.run("explain", "acme", "p1@acme.example", "site-a"); !strings.Contains(out, "by hand, restored from loss "+loss) {
-		t.Errorf("explain says\n%s", out)
+		t.Errorf("explain printed\n%s", out)
 	}
 }
 
@@ -74,16 +74,16 @@ func TestMappingTakeOver_replacesDeletedGroup(t *testing.T) {
 	s.runJSON(&org, "org", "get", "acme")
 	s.ledger.MustApply(directory.OrganizationID(org.ID), &command.DeleteGroup{ID: "id of IT"})
 	if out := s.run("mapping", "get", "acme"); !strings.Contains(out, "IT (was deleted) → administrator") {
-		t.Errorf("the rules are\n%s", out)
+		t.Errorf("unexpected mappings:\n%s", out)
 	}
 	s.ledger.MustApply(directory.OrganizationID(org.ID), &command.CreateGroup{ID: "another", Source: directory.SourceSCIM, GroupFields: command.GroupFields{
 		DisplayName: "IT", DisplayNameKey: "it",
 	}})
 	if out := s.run("mapping", "get", "acme"); !strings.Contains(out, "another group has the name now") {
-		t.Errorf("the rules are\n%s", out)
+		t.Errorf("unexpected mappings:\n%s", out)
 	}
 	if out := s.run("mapping", "take-over", "acme", "it"); !strings.Contains(out, "IT → administrator") {
-		t.Errorf("the rules are\n%s", out)
+		t.Errorf("unexpected mappings:\n%s", out)
 	}
 }
 
@@ -96,7 +96,7 @@ func TestMappingApply_rejectsMismatchedNameAndID(t *testing.T) {
 	s.expectError(1, `is called "Interns", and "Admins" stands beside it`, "mapping", "apply", "acme", writeFile(t, "rules.json", edited), "--yes")
 	s.run("mapping", "apply", "acme", writeFile(t, "rules.json", strings.Replace(edited, `"id of Interns"`, `"Admins"`, 1)), "--yes")
 	if out := s.run("mapping", "get", "acme"); !strings.Contains(out, "Admins → administrator") {
-		t.Errorf("the rules are\n%s", out)
+		t.Errorf("unexpected mappings:\n%s", out)
 	}
 }
 

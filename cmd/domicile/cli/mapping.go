@@ -16,12 +16,12 @@ import (
 func newMappingCommand() *cobra.Command {
 	t := new(target)
 	n := resource[api.Access]{target: t, table: mappingsTable}
-	return newCommandGroup("mapping", "What the identity provider's groups lead to: teams and roles", t,
-		newShowCommand(n, "get", api.Do.GetAccess, "Show the rules in force"),
+	return newCommandGroup("mapping", "Manage how the identity provider's groups map to teams and roles", t,
+		newShowCommand(n, "get", api.Do.GetAccess, "Show the active group mappings"),
 		newMappingExportCommand(t), newMappingPreviewCommand(t), newMappingApplyCommand(t), newMappingHistoryCommand(t),
 		newMappingUndoCommand(t), newMappingTakeOverCommand(n),
-		newMappingWaitCommand(t, "wait", "Receive groups, which give nothing until activate", true),
-		newMappingWaitCommand(t, "activate", "Let groups lead to teams and roles, after a look at what that changes", false))
+		newMappingWaitCommand(t, "wait", "Receive groups without applying group mappings until you run activate", true),
+		newMappingWaitCommand(t, "activate", "Preview the effect of the group mappings, then activate them", false))
 }
 
 // mappingsTable returns a table of the group mappings of the active mode. To see the mappings of the other mode, use
@@ -29,7 +29,7 @@ func newMappingCommand() *cobra.Command {
 func mappingsTable(a *api.Access) table {
 	mode := a.Mode
 	if a.Waiting {
-		mode += ", waiting: groups give nothing yet"
+		mode += ", waiting: mappings are not applied yet"
 	}
 	rows := [][]string{{"mode", mode}}
 	roles, defaultRole := a.Auto.Roles, a.Auto.DefaultRole
@@ -53,19 +53,19 @@ func mappingsTable(a *api.Access) table {
 
 // formatMappedGroup returns the name of the group in a mapping, with a note if the group has been deleted.
 func formatMappedGroup(name string, state api.GroupState) string {
-	switch name = cmp.Or(name, "a group that was deleted long ago"); {
+	switch name = cmp.Or(name, "unknown group"); {
 	case state.Now != "":
-		return name + " (was deleted; another group has the name now: domicile mapping take-over)"
+		return name + " (deleted; a new group has the same name, see domicile mapping take-over)"
 	case state.Gone:
-		return name + " (was deleted)"
+		return name + " (deleted)"
 	}
 	return name
 }
 
 func newMappingTakeOverCommand(n resource[api.Access]) *cobra.Command {
 	return &cobra.Command{
-		Use: "take-over ORGANIZATION [GROUP...]", Short: "Let groups take the place that deleted ones of the same name have in the rules",
-		Long: "For an identity provider that deletes a group and makes it again without its externalId. Without GROUP, all such groups.",
+		Use: "take-over ORGANIZATION [GROUP...]", Short: "Replace deleted groups in the group mappings with new groups of the same name",
+		Long: "Use this command if the identity provider deleted a group and created it again without its externalId.\nWithout GROUP, all such groups are replaced.",
 		Args: ValidateArgs(cobra.MinimumNArgs(1)), Example: "domicile mapping take-over acme IT",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return n.show(cmd, api.Do.TakeOverGroups.Spec, args[:1], api.TakeOver{Groups: args[1:]})
@@ -75,7 +75,7 @@ func newMappingTakeOverCommand(n resource[api.Access]) *cobra.Command {
 
 func newMappingExportCommand(t *target) *cobra.Command {
 	return &cobra.Command{
-		Use: "export ORGANIZATION", Short: "Write the rules of both modes as a file that apply reads", Args: ValidateArgs(cobra.ExactArgs(1)),
+		Use: "export ORGANIZATION", Short: "Export the group mappings of both modes in the format that apply reads", Args: ValidateArgs(cobra.ExactArgs(1)),
 		Example: "domicile mapping export acme > acme.json",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			access, err := callOperation(t, cmd, api.Do.GetAccess, args[:1], nil)
@@ -89,7 +89,7 @@ func newMappingExportCommand(t *target) *cobra.Command {
 
 func newMappingPreviewCommand(t *target) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "preview ORGANIZATION FILE", Short: "Tell whom the rules of a file would give or take something", Args: ValidateArgs(cobra.ExactArgs(2)),
+		Use: "preview ORGANIZATION FILE", Short: "Show who would gain or lose access with the group mappings in a file", Args: ValidateArgs(cobra.ExactArgs(2)),
 	}
 	convert := addConvertFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -107,14 +107,13 @@ func newMappingPreviewCommand(t *target) *cobra.Command {
 }
 
 func addConvertFlag(cmd *cobra.Command) *bool {
-	return cmd.Flags().Bool("convert", false, "hand people who are here by hand already over to the identity provider")
+	return cmd.Flags().Bool("convert", false, "let the identity provider take over existing users who were added manually")
 }
 
 func newMappingApplyCommand(t *target) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "apply ORGANIZATION FILE", Short: "Put the rules of a file in force, after a look at what they change", Args: ValidateArgs(cobra.ExactArgs(2)),
-		Long: "Reads rules as export writes them. Groups and teams may be called by their names. Where a name stands beside an id,\n" +
-			"both must mean the same. What the file does not name is as if nobody had chosen it.",
+		Use: "apply ORGANIZATION FILE", Short: "Preview the group mappings in a file, then apply them", Args: ValidateArgs(cobra.ExactArgs(2)),
+		Long:    "Reads group mappings in the format that export writes. Groups and teams can be specified by name. If both a name and\nan ID are given, they must match. Settings that the file omits are reset to their defaults.",
 		Example: "domicile mapping apply acme acme.json",
 	}
 	flags := addApplyFlags(cmd)
@@ -138,7 +137,7 @@ type applyFlags struct {
 func addApplyFlags(cmd *cobra.Command) *applyFlags {
 	flags := &applyFlags{convert: addConvertFlag(cmd)}
 	cmd.Flags().BoolVar(&flags.yes, "yes", false, "do not ask for confirmation")
-	cmd.Flags().StringVar(&flags.confirm, "confirm", "", "the new default role, where everybody would be more than a member")
+	cmd.Flags().StringVar(&flags.confirm, "confirm", "", "confirm the new default role; required if it gives all users a higher role than member")
 	return flags
 }
 
@@ -166,7 +165,7 @@ func newMappingHistoryCommand(t *target) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return t.print(cmd.OutOrStdout(), versions, listTable(versions, "VERSION version, CHANGED updated_at, BY actor, MODE mode", nil, "No rules were changed yet."))
+			return t.print(cmd.OutOrStdout(), versions, listTable(versions, "VERSION version, CHANGED updated_at, BY actor, MODE mode", nil, "The group mappings have not been changed yet."))
 		},
 	}
 }
@@ -178,10 +177,10 @@ func (t *target) listMappingVersions(cmd *cobra.Command, organization string) ([
 
 func newMappingUndoCommand(t *target) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "undo ORGANIZATION", Short: "Put rules back that were in force before, after a look at what that changes", Args: ValidateArgs(cobra.ExactArgs(1)),
+		Use: "undo ORGANIZATION", Short: "Preview an earlier version of the group mappings, then restore it", Args: ValidateArgs(cobra.ExactArgs(1)),
 	}
 	flags := addApplyFlags(cmd)
-	version := cmd.Flags().Uint64("version", 0, "which, as history lists them; the last ones when not given")
+	version := cmd.Flags().Uint64("version", 0, "version to restore, as listed by history (default: the previous version)")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		versions, err := t.listMappingVersions(cmd, args[0])
 		if err != nil {
@@ -192,7 +191,7 @@ func newMappingUndoCommand(t *target) *cobra.Command {
 				return t.applyMappings(cmd, args[0], &versions[i].AccessFields, flags)
 			}
 		}
-		return fmt.Errorf("there are no such rules to put back; see domicile mapping history %s", args[0])
+		return fmt.Errorf("no such version of the group mappings; see domicile mapping history %s", args[0])
 	}
 	return cmd
 }
@@ -259,22 +258,22 @@ func confirmMappings(cmd *cobra.Command, preview *api.AccessPreview) error {
 		return err
 	}
 	if !isInteractive(cmd) {
-		return Usagef("nothing was changed; add --yes to put these rules in force")
+		return Usagef("nothing was changed; add --yes to apply these group mappings")
 	}
-	return promptYesNo(cmd, "Put these rules in force?")
+	return promptYesNo(cmd, "Apply these group mappings?")
 }
 
 // mappingPreviewTable formats a preview as a table: totals and warnings first, then teams, roles and the first page of
 // users.
 func mappingPreviewTable(p *api.AccessPreview) table {
-	t := table{rows: [][]string{{"people", fmt.Sprintf("%d of %d gain something, %d lose something", p.Gain, p.People, p.Lose)}}}
+	t := table{rows: [][]string{{"people", fmt.Sprintf("%d of %d gain access, %d lose access", p.Gain, p.People, p.Lose)}}}
 	for _, warning := range p.Warnings {
 		t.rows = append(t.rows, []string{"note", warning})
 	}
 	for _, person := range p.Collisions {
-		note := " is here already, and the identity provider could not create them: --convert hands them over"
+		note := " already exists, so the identity provider could not create the user; use --convert to let it take over"
 		if person.Converted {
-			note = " is handed over to the identity provider"
+			note = " will be managed by the identity provider"
 		}
 		t.rows = append(t.rows, []string{"by hand", person.UserName + note})
 	}
@@ -289,7 +288,7 @@ func mappingPreviewTable(p *api.AccessPreview) table {
 		t.rows = append(t.rows, []string{"team " + team.Name, change})
 	}
 	if more := len(p.Teams) - maxTeamRows; more > 0 {
-		t.rows = append(t.rows, []string{"…", fmt.Sprintf("and %d more teams, all of which --output json lists", more)})
+		t.rows = append(t.rows, []string{"…", fmt.Sprintf("and %d more teams; use --output json to list them all", more)})
 	}
 	for _, role := range p.Roles {
 		t.rows = append(t.rows, []string{"role " + role.Role, fmt.Sprintf("+%d −%d", role.Gain, role.Lose)})
@@ -298,7 +297,7 @@ func mappingPreviewTable(p *api.AccessPreview) table {
 		t.rows = append(t.rows, []string{person.UserName, formatAccess(&person.Before) + " → " + formatAccess(&person.After)})
 	}
 	if p.NextPageToken != "" {
-		t.rows = append(t.rows, []string{"…", "and more people"})
+		t.rows = append(t.rows, []string{"…", "and more users"})
 	}
 	return t
 }

@@ -46,16 +46,16 @@ func TestMapping_files(t *testing.T) {
 	}
 	for _, text := range []string{good, "\ufeff" + good, string(utf16LE), good + "\r\n"} {
 		if out := s.run("mapping", "apply", "acme", writeFile(t, "rules.json", text), "--yes"); !strings.Contains(out, `Küche & "Bar" → administrator`) {
-			t.Errorf("%q leads to\n%s", text, out)
+			t.Errorf("applying %q printed\n%s", text, out)
 		}
 	}
 	twice := strings.Replace(good, "[", `[{"group":"id of Küche & \"Bar\"","role":"administrator"},`, 1)
 	if out := s.run("mapping", "apply", "acme", writeFile(t, "rules.json", twice), "--yes"); strings.Count(out, "administrator") != 1 {
-		t.Errorf("what is said twice counts twice:\n%s", out)
+		t.Errorf("a duplicate mapping was kept:\n%s", out)
 	}
 	var before []api.Access
 	if s.runJSON(&before, "mapping", "history", "acme"); len(before) != 1 {
-		t.Errorf("the same rules again and again leave %d versions", len(before))
+		t.Errorf("applying the same mappings repeatedly created %d versions", len(before))
 	}
 	for text, wantErr := range map[string]string{
 		"":                                    "is empty",
@@ -92,7 +92,7 @@ func TestMapping_promptsAgainAfterStalePreview(t *testing.T) {
 	for _, step := range []struct{ want, notWant, newGroup string }{{"Sales", "Design", "Design"}, {"Design", "Staff", ""}} {
 		prompt, err := terminal.ReadString('?')
 		if err != nil || !strings.Contains(prompt, step.want) || strings.Contains(prompt, step.notWant) {
-			t.Fatalf("%v: shown\n%s", err, prompt)
+			t.Fatalf("%v: the prompt is\n%s", err, prompt)
 		}
 		if step.newGroup != "" {
 			s.createGroup("acme", step.newGroup)
@@ -105,7 +105,7 @@ func TestMapping_promptsAgainAfterStalePreview(t *testing.T) {
 		t.Fatal(err)
 	}
 	if out := s.run("mapping", "get", "acme"); !strings.Contains(out, "manual") {
-		t.Errorf("in force is\n%s", out)
+		t.Errorf("unexpected active mappings:\n%s", out)
 	}
 }
 
@@ -194,8 +194,8 @@ func TestExplain_singleTeamOrRole(t *testing.T) {
 	for _, tc := range []struct{ person, teamOrRole, want string }{
 		{"ada", "sales", `ada does not have a place in team Sales: group "Sales" leads there, and the person is not in it`},
 		{"ada", "administrator", `the role administrator: group "IT" leads there`},
-		{"ada", "billing", "no group leads there, and nobody gave it by hand"},
-		{"ada", "by hand", "no group leads there, and nobody gave it by hand"},
+		{"ada", "billing", "no group is mapped to it, and it was not assigned manually"},
+		{"ada", "by hand", "no group is mapped to it, and it was not assigned manually"},
 		{"ada", "member", "member, as everybody"},
 		{"ivy@acme.example", "it", "only for people whom the identity provider created"},
 		{"ivy@acme.example", "Sales", "member by hand"},
@@ -206,12 +206,12 @@ func TestExplain_singleTeamOrRole(t *testing.T) {
 		}
 	}
 	s.expectError(1, `there is no team "Nix", and no such role`, "explain", "acme", "ada", "Nix")
-	s.expectError(2, "ROLE is empty", "explain", "acme", "ada", " ")
+	s.expectError(2, "ROLE must not be empty", "explain", "acme", "ada", " ")
 	s.run("mapping", "apply", "acme", writeFile(t, "manual.json", `{"mode":"manual"}`), "--yes")
 	s.run("team", "create", "acme", "--name", "IT")
 	s.run("mapping", "apply", "acme", writeFile(t, "mapped.json", `{"mode":"manual","waiting":true,"manual":{"teams":[{"group":"Sales","team":"IT"}]}}`), "--yes")
 	if out := s.run("explain", "acme", "ada", "IT"); !strings.Contains(out, `group "Sales" leads there, but groups give nothing until`) {
-		t.Errorf("while groups wait: %s", out)
+		t.Errorf("while mappings are on hold: %s", out)
 	}
 	s.run("mapping", "apply", "acme", writeFile(t, "auto.json", `{"mode":"auto"}`), "--yes")
 	s.expectError(1, "IT could be each of 2; say which by its id", "explain", "acme", "ada", "IT")

@@ -14,20 +14,17 @@ func newMemberCommand() *cobra.Command {
 	t, do := new(target), api.Do
 	n := resource[api.Member]{
 		target: t, columns: "NODE node, ROLE, STATE state, ADDRESS address, ID id, VERSION version, DISK, ISSUER issuer, DATA",
-		emptyText: "The node that answered is no member yet.",
+		emptyText: "The node that responded has not joined the region yet.",
 		computed:  map[string]func(*api.Member) string{"ROLE": formatMemberRole, "DISK": formatMemberDisk, "DATA": formatMemberData},
 	}
-	remove := newActionCommand(t, "remove", do.RemoveMember, "", "Node %s is no member any more.")
-	remove.Long = "Removes a node, by name or id, from the region permanently. It is refused while the voters that would remain could\n" +
-		"not go on without it. The node goes on answering for half a minute at most, so that balancers notice: stop it then. Nobody\n" +
-		"joins under its name any more, also with an empty data directory, until domicile member allow."
-	allow := newActionCommand(t, "allow", do.AllowMember, "", "Node %s may join again, with an empty data directory.")
-	allow.Long = "Lets a node, by name, join again that was removed. Start it with an empty data directory."
-	keep := newActionCommand(t, "keep", do.KeepMember, "", "The region goes on with the data of %s. Replace the nodes that domicile member list shows as excluded.")
-	keep.Long = "Decides for one node's data when nodes differ and no version has a majority. That node becomes the leader, and writes\n" +
-		"resume. The nodes that differ are excluded: they serve nothing and keep their data directory until you replace them."
-	return newCommandGroup("member", "The nodes of a region", t,
-		newListCommand(n, "list", do.ListMembers, "List the nodes, as the one that answers knows them"), remove, newMemberRemovedCommand(t), allow, newMemberTransferCommand(t),
+	remove := newActionCommand(t, "remove", do.RemoveMember, "", "Removed node %s from the region.")
+	remove.Long = "Permanently removes a node, by name or ID, from the region. The request is rejected if the remaining voters could not\nform a quorum without the node. The node keeps responding for up to 30 seconds, so that load balancers can notice\nthe removal; stop it after that. No node can join under the same name, even with an empty data directory, until you\nrun domicile member allow."
+	allow := newActionCommand(t, "allow", do.AllowMember, "", "Node %s can now rejoin with an empty data directory.")
+	allow.Long = "Allows a removed node, specified by name, to rejoin the region. Start the node with an empty data directory."
+	keep := newActionCommand(t, "keep", do.KeepMember, "", "The region continues with the data of %s. Replace the nodes that domicile member list shows as excluded.")
+	keep.Long = "Keeps one node's data when the nodes have diverged and no version has a majority. That node becomes the leader, and\nwrites resume. Nodes with different data are excluded: they serve no requests, and keep their data directories until\nyou replace them."
+	return newCommandGroup("member", "Manage the nodes of a region", t,
+		newListCommand(n, "list", do.ListMembers, "List the region's nodes, as seen by the node that responds"), remove, newMemberRemovedCommand(t), allow, newMemberTransferCommand(t),
 		keep, newMemberScaleCommand(t))
 }
 
@@ -63,32 +60,32 @@ func formatMemberDisk(m *api.Member) string {
 
 func newMemberRemovedCommand(t *target) *cobra.Command {
 	o := api.Do.ListMembers
-	return newOperationCommand("removed", o.Spec, "List the nodes that may not join, because they were removed", func(cmd *cobra.Command, args []string, _ any) error {
+	return newOperationCommand("removed", o.Spec, "List removed nodes, which are not allowed to rejoin", func(cmd *cobra.Command, args []string, _ any) error {
 		resp, err := callOperation(t, cmd, o, args, nil)
 		if err != nil {
 			return err
 		}
 		removed := append([]api.RemovedMember{}, resp.Removed...)
-		return t.print(cmd.OutOrStdout(), removed, listTable(removed, "NODE node, REMOVED removed, BY by", nil, "No node was removed."))
+		return t.print(cmd.OutOrStdout(), removed, listTable(removed, "NODE node, REMOVED removed, BY by", nil, "No removed nodes."))
 	})
 }
 
 func newMemberTransferCommand(t *target) *cobra.Command {
 	var to string
 	cmd := &cobra.Command{
-		Use: "transfer", Short: "Make another node the leader", Args: ValidateArgs(cobra.NoArgs),
+		Use: "transfer", Short: "Transfer leadership to another node", Args: ValidateArgs(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			query, next := make(url.Values), "Another node"
 			if cmd.Flags().Changed("to") {
 				if to == "" {
-					return Usagef("the node's name or id is empty")
+					return Usagef("the node name or ID must not be empty")
 				}
 				query.Set("to", to)
 				next = "Node " + to
 			}
-			return t.sendAndReport(cmd, api.Do.TransferLeader.Spec, args, query, "%s leads now.", next)
+			return t.sendAndReport(cmd, api.Do.TransferLeader.Spec, args, query, "%s is now the leader.", next)
 		},
 	}
-	cmd.Flags().StringVar(&to, "to", "", "name or id of the node that is to lead (default: any voter that answers)")
+	cmd.Flags().StringVar(&to, "to", "", "name or ID of the new leader (default: any reachable voter)")
 	return cmd
 }

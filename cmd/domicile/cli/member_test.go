@@ -21,11 +21,11 @@ func TestMember(t *testing.T) {
 		t.Fatalf("listed\n%s", strings.Join(lines, "\n"))
 	}
 	if out := s.run("member", "transfer"); out != "Another node leads now.\n" {
-		t.Errorf("said %q", out)
+		t.Errorf("unexpected output %q", out)
 	}
 	for _, to := range []string{"us-3", "us-2-1"} {
 		if out := s.run("member", "transfer", "--to", to); out != "Node "+to+" leads now.\n" {
-			t.Errorf("said %q", out)
+			t.Errorf("unexpected output %q", out)
 		}
 	}
 	s.expectError(1, `there is no member "us-9"`, "member", "transfer", "--to", "us-9")
@@ -34,12 +34,12 @@ func TestMember(t *testing.T) {
 	s.expectError(2, "is empty", "member", "remove", "")
 	s.expectError(2, "usage", "member", "remove")
 	if out := s.run("member", "remove", "us-1"); out != "Node us-1 is no member any more.\n" {
-		t.Errorf("said %q", out)
+		t.Errorf("unexpected output %q", out)
 	}
 	var members []api.Member
 	s.runJSON(&members, "member", "list")
 	if len(members) != 2 || members[0].Node != "us-2" || !members[0].Leader {
-		t.Errorf("left are %+v", members)
+		t.Errorf("remaining nodes: %+v", members)
 	}
 	s.run("member", "remove", "us-2-1")
 	s.expectError(1, "has the only vote", "member", "remove", "us-3")

@@ -28,14 +28,12 @@ func newMemberScaleCommand(t *target) *cobra.Command {
 	var account, serverName string
 	var timeout time.Duration
 	cmd := &cobra.Command{
-		Use: "scale STATEFULSET REPLICAS", Short: "Prepare a region on Kubernetes for another number of pods", Args: ValidateArgs(cobra.ExactArgs(2)),
-		Long: "The Helm chart runs this in a pod before it changes the StatefulSet. Nodes whose pods will go are removed. Removed nodes\n" +
-			"whose pods will come back lose their old volumes, and may join again. For 0 replicas, every node stays a member and keeps\n" +
-			"its volume. If it is interrupted, run it again.",
+		Use: "scale STATEFULSET REPLICAS", Short: "Prepare a region on Kubernetes for a change in the number of pods", Args: ValidateArgs(cobra.ExactArgs(2)),
+		Long: "The Helm chart runs this command in a pod before it scales the StatefulSet. When scaling down, the command removes\nthe nodes whose pods will be deleted. When scaling up, it deletes the old volumes of previously removed nodes and\nallows those nodes to rejoin. When scaling to 0, every node stays in the region and keeps its volume.\nIf the command is interrupted, run it again.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			replicas, err := strconv.Atoi(args[1])
 			if err != nil || replicas != 0 && (replicas < minReplicas || replicas > maxReplicas) {
-				return Usagef("REPLICAS must be 0, or from %d to %d", minReplicas, maxReplicas)
+				return Usagef("REPLICAS must be 0, or between %d and %d", minReplicas, maxReplicas)
 			}
 			s := scaler{to: replicas, log: cmd.ErrOrStderr()}
 			if s.region, err = t.client(); err != nil {
@@ -51,12 +49,12 @@ func newMemberScaleCommand(t *target) *cobra.Command {
 			if err := s.run(ctx); err != nil {
 				return err
 			}
-			return t.PrintResult(cmd.OutOrStdout(), "StatefulSet %s may have %d replicas now.", args[0], replicas)
+			return t.PrintResult(cmd.OutOrStdout(), "StatefulSet %s can now be scaled to %d replicas.", args[0], replicas)
 		},
 	}
 	addServiceAccountFlag(cmd, &account)
 	cmd.Flags().StringVar(&serverName, "server-name", "", "host name in the region's certificate (default: the host of --url)")
-	cmd.Flags().DurationVar(&timeout, "timeout", 3*time.Minute, "for how long to try")
+	cmd.Flags().DurationVar(&timeout, "timeout", 3*time.Minute, "how long to keep retrying")
 	return cmd
 }
 
@@ -68,7 +66,7 @@ type scaler struct {
 	log    io.Writer
 }
 
-var errResizeWhileStopped = errors.New("a stopped region cannot change its size")
+var errResizeWhileStopped = errors.New("cannot resize a stopped region")
 
 // run retries until scaling succeeds or ctx is done, because elections, new permissions and volume deletions all take
 // some time.
@@ -101,7 +99,7 @@ func (s *scaler) runOnce(ctx context.Context) error {
 	case from == 0:
 		size, err := s.set.loadSize(ctx)
 		if size != 0 && size != s.to {
-			return fmt.Errorf("%w: start it with %d replicas first", errResizeWhileStopped, size)
+			return fmt.Errorf("%w; start it with %d replicas first", errResizeWhileStopped, size)
 		}
 		return err
 	}
@@ -131,7 +129,7 @@ func (s *scaler) moveLeadership(ctx context.Context, members []api.Member) error
 	if !slices.Contains(s.nodesToRemove(), members[leader].Node) {
 		return nil
 	}
-	err := errors.New("no voter that stays answers")
+	err := errors.New("none of the remaining voters is reachable")
 	for _, m := range members {
 		if err != nil && m.Voter && m.State == "up" && !slices.Contains(s.nodesToRemove(), m.Node) {
 			err = s.region.call(ctx, http.MethodPost, api.Do.TransferLeader.Path+"?to="+m.Node, nil, nil)
@@ -179,7 +177,7 @@ func (s *scaler) allowRejoin(ctx context.Context, from int, removed []api.Remove
 		if err := s.region.call(ctx, http.MethodPost, membersPath+"/"+node+"/allow", nil, nil); err != nil {
 			return fmt.Errorf("allow %s: %w", node, err)
 		}
-		fmt.Fprintln(s.log, "allowed", node, "to join again, with a new volume")
+		fmt.Fprintln(s.log, "allowed", node, "to rejoin with a new volume")
 	}
 	return nil
 }

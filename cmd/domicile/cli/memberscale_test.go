@@ -113,21 +113,21 @@ func TestMemberScale(t *testing.T) {
 		scaleFixture
 		to, changes, wantErr string
 	}{
-		"down":                       {scaleFixture{replicas: 5, members: five + " vm-6"}, "3", "remove us-4, remove us-3, note 3", ""},
-		"down after an interruption": {scaleFixture{replicas: 5, members: three + " us-3", removed: "us-4"}, "3", "remove us-3, note 3", ""},
-		"the leader goes":            {scaleFixture{replicas: 5, members: "us-3 us-1 us-2 us-0 us-4", leader: "us-4"}, "3", "lead us-2, remove us-4, remove us-3, note 3", ""},
-		"nobody can take over":       {scaleFixture{replicas: 5, members: "us-1 us-3 us-4", leader: "us-4"}, "3", "", "no voter that stays"},
-		"down is refused":            {scaleFixture{replicas: 5, members: five, failingChange: "remove us-4"}, "3", "remove us-3", "remove us-4: not now"},
-		"up for the first time":      {scaleFixture{replicas: 3, members: three}, "5", "note 5", ""},
-		"up again":                   {scaleFixture{replicas: 3, members: "us-0 us-1", removed: "us-2 us-3 us-5"}, "5", "delete data-us-3, allow us-3, note 5", ""},
-		"members keep their volumes": {scaleFixture{replicas: 3, members: five}, "5", "note 5", ""},
-		"the volume stays":           {scaleFixture{replicas: 3, members: three, removed: "us-3", failingChange: "delete data-us-3"}, "5", "", "409 Conflict: not now"},
-		"no leader":                  {scaleFixture{replicas: 3, members: "us-1", removed: "us-3"}, "5", "", "no leader"},
-		"same size without a leader": {scaleFixture{replicas: 5, removed: "us-4"}, "5", "", ""},
-		"stop":                       {scaleFixture{replicas: 5, members: five}, "0", "note 5", ""},
-		"start":                      {scaleFixture{annotated: 5}, "5", "", ""},
-		"start without a note":       {scaleFixture{}, "3", "", ""},
-		"start with another size":    {scaleFixture{annotated: 7}, "3", "", "start it with 7 replicas"},
+		"down":                        {scaleFixture{replicas: 5, members: five + " vm-6"}, "3", "remove us-4, remove us-3, note 3", ""},
+		"down after an interruption":  {scaleFixture{replicas: 5, members: three + " us-3", removed: "us-4"}, "3", "remove us-3, note 3", ""},
+		"the leader is removed":       {scaleFixture{replicas: 5, members: "us-3 us-1 us-2 us-0 us-4", leader: "us-4"}, "3", "lead us-2, remove us-4, remove us-3, note 3", ""},
+		"no node can take over":       {scaleFixture{replicas: 5, members: "us-1 us-3 us-4", leader: "us-4"}, "3", "", "no voter that stays"},
+		"removal is rejected":         {scaleFixture{replicas: 5, members: five, failingChange: "remove us-4"}, "3", "remove us-3", "remove us-4: not now"},
+		"up for the first time":       {scaleFixture{replicas: 3, members: three}, "5", "note 5", ""},
+		"up again":                    {scaleFixture{replicas: 3, members: "us-0 us-1", removed: "us-2 us-3 us-5"}, "5", "delete data-us-3, allow us-3, note 5", ""},
+		"members keep their volumes":  {scaleFixture{replicas: 3, members: five}, "5", "note 5", ""},
+		"volume deletion fails":       {scaleFixture{replicas: 3, members: three, removed: "us-3", failingChange: "delete data-us-3"}, "5", "", "409 Conflict: not now"},
+		"no leader":                   {scaleFixture{replicas: 3, members: "us-1", removed: "us-3"}, "5", "", "no leader"},
+		"same size without a leader":  {scaleFixture{replicas: 5, removed: "us-4"}, "5", "", ""},
+		"stop":                        {scaleFixture{replicas: 5, members: five}, "0", "note 5", ""},
+		"start":                       {scaleFixture{annotated: 5}, "5", "", ""},
+		"start without an annotation": {scaleFixture{}, "3", "", ""},
+		"start with another size":     {scaleFixture{annotated: 7}, "3", "", "start it with 7 replicas"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s, account, changes := tc.serve(t)

@@ -16,9 +16,9 @@ type statefulSet struct {
 
 func openStatefulSet(name, account string) (*statefulSet, error) {
 	if name == "" || url.PathEscape(name) != name {
-		return nil, Usagef("%q is not the name of a StatefulSet", name)
+		return nil, Usagef("%q is not a valid StatefulSet name", name)
 	}
-	k, err := newKubernetesClient(account, "this command runs in a pod of Kubernetes; elsewhere, use member remove and member allow")
+	k, err := newKubernetesClient(account, "this command must run in a Kubernetes pod; elsewhere, use member remove and member allow")
 	if err != nil {
 		return nil, err
 	}

@@ -27,10 +27,10 @@ type mirrorSchema struct{ file, name string }
 
 func (s *mirrorSchema) openDatabase() (*mirror.Database, error) {
 	if strings.Contains(s.file, "://") {
-		return nil, Usagef("--to-file takes the name of a file that holds the URL: others can read a command line")
+		return nil, Usagef("--to-file must be a file that contains the URL, not the URL itself, because other users can read command lines")
 	}
 	if !mirror.SchemaName.MatchString(s.name) {
-		return nil, Usagef("--schema must have up to 63 lower-case letters, digits and underscores, such as domicile_eu")
+		return nil, Usagef("--schema must be at most 63 lowercase letters, digits and underscores, for example domicile_eu")
 	}
 	address, err := seal.ReadTokenFile(s.file)
 	if err != nil {
@@ -46,10 +46,8 @@ func (s *mirrorSchema) openDatabase() (*mirror.Database, error) {
 func newMirrorCommand() *cobra.Command {
 	t, schema, m := new(target), new(mirrorSchema), new(mirror.Mirror)
 	cmd := &cobra.Command{
-		Use: "mirror", Short: "Keep organizations, people, teams and roles in your PostgreSQL", Args: ValidateArgs(cobra.NoArgs),
-		Long: "Keeps the tables organizations, people, teams, memberships and roles of a schema equal to the region. It makes the tables,\n" +
-			"begins with a snapshot, and goes on where it was. While the region or the database is away, it tries again.\n" +
-			"--token-file names a key with the right events:read.",
+		Use: "mirror", Short: "Mirror organizations, users, teams and roles to your PostgreSQL database", Args: ValidateArgs(cobra.NoArgs),
+		Long:    "Keeps the tables organizations, people, teams, memberships and roles in sync with the region. The command creates the\ntables, loads a snapshot, and then follows the event feed. After a restart, it resumes where it left off. It retries\nwhile the region or the database is unavailable. --token-file must contain an API key with the events:read permission.",
 		Example: "domicile mirror --to-file postgres-url --url https://us.example.com --token-file mirror.key",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c, err := t.client()
@@ -70,12 +68,12 @@ func newMirrorCommand() *cobra.Command {
 		},
 	}
 	t.addFlags(cmd)
-	cmd.PersistentFlags().StringVar(&schema.file, "to-file", "", "`file` with the database's URL, postgres://USER:PASSWORD@HOST/DATABASE")
-	cmd.PersistentFlags().StringVar(&schema.name, "schema", "domicile", "schema of the tables; each region needs its own")
+	cmd.PersistentFlags().StringVar(&schema.file, "to-file", "", "`file` that contains the database URL, postgres://USER:PASSWORD@HOST/DATABASE")
+	cmd.PersistentFlags().StringVar(&schema.name, "schema", "domicile", "database schema for the tables; each region needs its own")
 	_ = cmd.MarkPersistentFlagRequired("to-file")
-	cmd.Flags().StringVar(&m.Of, "of", "", "the one organization to keep (all when not given)")
-	cmd.Flags().BoolVar(&m.Once, "once", false, "end when the tables have caught up")
-	durationVar(cmd.Flags(), &m.RetryTimeout, "give-up-after", "fail when tries have failed for so long (never when not given; with --once after 1m)")
+	cmd.Flags().StringVar(&m.Of, "of", "", "mirror only this organization (default: all)")
+	cmd.Flags().BoolVar(&m.Once, "once", false, "exit when the tables are up to date")
+	durationVar(cmd.Flags(), &m.RetryTimeout, "give-up-after", "exit with an error after retrying for this long (default: never, or 1m with --once)")
 	cmd.AddCommand(newMirrorStatusCommand(t, schema))
 	return cmd
 }
@@ -84,7 +82,7 @@ func newMirrorStatusCommand(t *target, schema *mirrorSchema) *cobra.Command {
 	var limit time.Duration
 	cmd := &cobra.Command{
 		Use: "status", Short: "Show how far behind the tables are", Args: ValidateArgs(cobra.NoArgs),
-		Long:    "Asks only the database. A mirror that runs notes every ten seconds that it has caught up, also if nothing happens.",
+		Long:    "Queries only the database. A running mirror records every ten seconds that it is up to date, even if there are no\nnew events.",
 		Example: "domicile mirror status --to-file postgres-url --max-behind 1m",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			database, err := schema.openDatabase()
@@ -97,7 +95,7 @@ func newMirrorStatusCommand(t *target, schema *mirrorSchema) *cobra.Command {
 				return err
 			}
 			if state.Position == "" {
-				return fmt.Errorf("schema %s holds no snapshot", schema.name)
+				return fmt.Errorf("schema %s does not contain a snapshot yet", schema.name)
 			}
 			lag := time.Duration(state.Behind * float64(time.Second)).Round(time.Millisecond)
 			err = t.print(cmd.OutOrStdout(), state, table{rows: [][]string{
@@ -105,12 +103,12 @@ func newMirrorStatusCommand(t *target, schema *mirrorSchema) *cobra.Command {
 				{"position", state.Position}, {"as of", formatTimeWithSeconds(state.AsOf)}, {"behind", "at most " + lag.String()},
 			}})
 			if err == nil && limit > 0 && lag > limit {
-				return fmt.Errorf("the tables may be %s behind, which is more than %s", lag, limit)
+				return fmt.Errorf("the tables may be up to %s behind, which exceeds the limit of %s", lag, limit)
 			}
 			return err
 		},
 	}
-	durationVar(cmd.Flags(), &limit, "max-behind", "fail if the tables may be further behind, such as 1m")
+	durationVar(cmd.Flags(), &limit, "max-behind", "fail if the tables may be further behind than this, for example 1m")
 	return cmd
 }
 
@@ -141,11 +139,11 @@ func (f eventFeed) Source(ctx context.Context, organization string) (source api.
 	err = f.call(ctx, http.MethodGet, feedPath(organization, "/source"), nil, &source)
 	switch status := errorStatus(err); {
 	case status == http.StatusForbidden && organization == "":
-		err = fmt.Errorf("%w (a mirror needs the right events:read, and --of if its key is for one organization)", err)
+		err = fmt.Errorf("%w (a mirror needs the events:read permission, and --of if its API key is limited to one organization)", err)
 	case status == http.StatusNotFound && organization == "":
-		err = fmt.Errorf("%w (the region may run an older release than this mirror)", err)
+		err = fmt.Errorf("%w (the region may be running an older release than this mirror)", err)
 	case err == nil && source.Cluster == "":
-		err = fmt.Errorf("%s names no cluster; is this a region's address?", f.base)
+		err = fmt.Errorf("the response from %s has no cluster ID; check that this is the URL of a region", f.base)
 	}
 	return source, markPermanent(err)
 }

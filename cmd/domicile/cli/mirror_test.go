@@ -51,7 +51,7 @@ func testMirrorChanges(s *mirrorFixture) {
 	s.run("team", "create", "acme", "--name", "Payments")
 	s.run("team", "add", "acme", "Payments", "ada")
 	if log := s.catchUp(); !strings.Contains(log, "organizations=1 people=2 teams=1 memberships=1 roles=2") {
-		s.t.Errorf("the log of a snapshot:\n%s", log)
+		s.t.Errorf("log after a snapshot:\n%s", log)
 	}
 	s.wantRows("SELECT reference_id, slug, domains, suspended, deleted FROM domicile.organizations", "customer-7 acme {acme.example} f f")
 	s.wantRows("SELECT id, reference_id, email, email_verified, active, source, attributes FROM domicile.people ORDER BY 1",
@@ -125,7 +125,7 @@ func testMirrorAttributes(s *mirrorFixture) {
 	case <-time.After(30 * time.Second):
 	}
 	if err := stop(); err == nil || !strings.Contains(err.Error(), "has taken over") {
-		s.t.Errorf("a mirror beside one with other attributes: %v", err)
+		s.t.Errorf("two mirrors with different attributes: %v", err)
 	}
 	s.wantRows(attributes+" WHERE attributes <> '{}'", "")
 
@@ -162,7 +162,7 @@ func testMirrorForeignKeys(s *mirrorFixture) {
 	}
 	s.expireEvents()
 	if log := s.catchUp(); !strings.Contains(log, "events were missed") {
-		s.t.Errorf("the log after a long time:\n%s", log)
+		s.t.Errorf("log after events expired:\n%s", log)
 	}
 	s.wantRows("TABLE staff", "ada; alan")
 	s.wantRows(selectDeleted, "grace - - {} - f")
@@ -210,7 +210,7 @@ func testMirrorAtomicUpdates(s *mirrorFixture) {
 		s.t.Helper()
 		seen = nil
 		if err := s.runAt(s.t.Context(), region, "mirror", "--once", "--to-file", s.urlFile); err != nil || strings.Join(seen, " ") != want {
-			s.t.Errorf("%s gave %q, want %q (%v)", watched, seen, want, err)
+			s.t.Errorf("%s returned %q, want %q (%v)", watched, seen, want, err)
 		}
 	}
 	wantSeen("0 0 0 0 7")
@@ -265,7 +265,7 @@ func testMirrorOutages(s *mirrorFixture) {
 
 	down.Store(true)
 	if err := s.runAt(s.t.Context(), region, "mirror", "--once", "--to-file", s.urlFile, "--give-up-after", "1s"); err == nil || !strings.Contains(err.Error(), "502") {
-		s.t.Errorf("once, without a region: %v", err)
+		s.t.Errorf("--once while the region is down: %v", err)
 	}
 }
 
@@ -381,7 +381,7 @@ func testMirrorStatus(s *mirrorFixture) {
 		s.t.Errorf("the status is %+v", state)
 	}
 	if out := s.run(status...); !strings.Contains(out, "region us") || !strings.Contains(out, state.Position) {
-		s.t.Errorf("the status for people:\n%s", out)
+		s.t.Errorf("status as a table:\n%s", out)
 	}
 }
 

@@ -97,7 +97,7 @@ func (s *mirrorFixture) catchUp(args ...string) string {
 func (s *mirrorFixture) catchUpFromEvents(args ...string) {
 	s.t.Helper()
 	if log := s.catchUp(args...); strings.Contains(log, "snapshot") {
-		s.t.Errorf("the mirror did not go on where it was:\n%s", log)
+		s.t.Errorf("the mirror did not resume from its position:\n%s", log)
 	}
 }
 

@@ -19,17 +19,17 @@ import (
 func newMoveCommand() *cobra.Command {
 	t, do := new(target), api.Do
 	n := resource[api.MoveStatus]{target: t, table: moveTable}
-	return newCommandGroup("move", "The steps of an organization's move to another cluster; org move takes them all", t,
-		newShowCommand(n, "get", do.GetMove, "Show how far a move is, and what has to be done after it"),
+	return newCommandGroup("move", "Move an organization to another cluster step by step; org move runs all steps for you", t,
+		newShowCommand(n, "get", do.GetMove, "Show the status of a move and the tasks to complete afterwards"),
 		newMoveDestinationCommand(t),
-		newMoveStepCommand(n, "request", do.RequestMove, "to", "`file` that move destination wrote at the other cluster"),
-		newShowCommand(n, "consent", do.ConsentToMove, "Consent to a move, with a key that an owner created"),
-		newActionCommand(t, "cancel", do.CancelMove, "", "No move of %s is under way now."),
+		newMoveStepCommand(n, "request", do.RequestMove, "to", "`file` written by move destination on the destination cluster"),
+		newShowCommand(n, "consent", do.ConsentToMove, "Consent to a move, using an API key created by an owner"),
+		newActionCommand(t, "cancel", do.CancelMove, "", "Organization %s no longer has a move in progress."),
 		newShowCommand(n, "freeze", do.FreezeMove, ""),
-		newShowCommand(n, "unfreeze", do.UnfreezeMove, "Let a frozen organization take writes again, if it has not arrived in the other cluster"),
+		newShowCommand(n, "unfreeze", do.UnfreezeMove, "Allow writes to a frozen organization again, if it has not arrived in the destination cluster"),
 		newMoveArchiveCommand(t), newMoveImportCommand(t),
-		newMoveStepCommand(n, "finish", do.FinishMove, "receipt", "`file` that move import wrote at the other cluster"),
-		newActionCommand(t, "discard", do.DeleteArchiveParts, "", "No parts of %s wait here now."),
+		newMoveStepCommand(n, "finish", do.FinishMove, "receipt", "`file` written by move import on the destination cluster"),
+		newActionCommand(t, "discard", do.DeleteArchiveParts, "", "Discarded the uploaded archive parts of %s."),
 	)
 }
 
@@ -39,7 +39,7 @@ func newMoveStepCommand[In any](n resource[api.MoveStatus], verb string, o api.O
 	file := cmd.Flags().String(flag, "", usage)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *file == "" {
-			return Usagef("say which file: --%s FILE", flag)
+			return Usagef("--%s FILE is required", flag)
 		}
 		in, err := readMoveFile[In](cmd, *file)
 		if err != nil {
@@ -61,7 +61,7 @@ func readMoveFile[T any](cmd *cobra.Command, file string) (*T, error) {
 	}
 	value := new(T)
 	if json.Unmarshal(data, value) != nil {
-		return nil, fmt.Errorf("%s is not the file that the other cluster wrote for this", file)
+		return nil, fmt.Errorf("%s is not the file that this step expects from the other cluster", file)
 	}
 	return value, nil
 }
@@ -89,7 +89,7 @@ func tableWithTasks(rows [][]string, tasks []api.MoveTask) table {
 
 func newMoveDestinationCommand(t *target) *cobra.Command {
 	o := api.Do.GetDestination
-	cmd := newOperationCommand("destination", o.Spec, "Print what another cluster needs to move an organization here", func(cmd *cobra.Command, args []string, in any) error {
+	cmd := newOperationCommand("destination", o.Spec, "Print the information that another cluster needs to move an organization to this one", func(cmd *cobra.Command, args []string, in any) error {
 		destination, err := callOperation(t, cmd, o, args, in)
 		if err != nil {
 			return err
@@ -102,16 +102,16 @@ func newMoveDestinationCommand(t *target) *cobra.Command {
 
 func newMoveArchiveCommand(t *target) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "archive ORGANIZATION", Short: "Write the archive of an organization, encrypted for the other cluster", Args: ValidateArgs(cobra.ExactArgs(1)),
+		Use: "archive ORGANIZATION", Short: "Write an organization's archive, encrypted for the destination cluster", Args: ValidateArgs(cobra.ExactArgs(1)),
 		Example: "domicile move archive acme --out acme.archive\ndomicile move archive acme --since acme.archive --out final.archive",
 	}
-	out := cmd.Flags().String("out", "", "`file` to write, - for standard output")
-	since := cmd.Flags().String("since", "", "an earlier archive `file` that the other cluster has imported: only what changed is written")
-	copyFor := cmd.Flags().String("copy-for", "", "write a copy without personal data, for the test region whose destination is in this `file`")
+	out := cmd.Flags().String("out", "", "output `file`, or - for standard output")
+	since := cmd.Flags().String("since", "", "earlier archive `file` that the destination cluster has already imported; only the changes since then are written")
+	copyFor := cmd.Flags().String("copy-for", "", "write a copy without personal data for the test region described by this destination `file`")
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		var order api.ArchiveOrder
 		if *out == "" {
-			return Usagef("say where to: --out FILE")
+			return Usagef("--out FILE is required")
 		}
 		if *since != "" {
 			order.Have, err = listArchiveParts(cmd, *since)
@@ -157,16 +157,16 @@ func listArchiveParts(cmd *cobra.Command, file string) (parts []string, err erro
 	return parts, err
 }
 
-const slugUsage = "another slug, if the organization's own is taken in the new cluster"
+const slugUsage = "new slug to use if the organization's slug is already taken in the destination cluster"
 
 func newMoveImportCommand(t *target) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "import FILE", Short: "Upload an archive; if it is final, or a copy, the organization is here then", Args: ValidateArgs(cobra.ExactArgs(1)),
-		Long:    "An archive that was made before the organization was frozen is uploaded and checked. Run the command again if it was interrupted.",
+		Use: "import FILE", Short: "Upload an archive, and create the organization if the archive is final or a test copy", Args: ValidateArgs(cobra.ExactArgs(1)),
+		Long:    "An archive that was created before the organization was frozen is only uploaded and checked. If the command is\ninterrupted, run it again.",
 		Example: "domicile move import final.archive --receipt acme.receipt",
 	}
 	slug := cmd.Flags().String("slug", "", slugUsage)
-	receipt := cmd.Flags().String("receipt", "", "`file` for the receipt of a final archive (default SLUG.receipt)")
+	receipt := cmd.Flags().String("receipt", "", "output `file` for the receipt of a final archive (default SLUG.receipt)")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		c, err := t.client()
 		if err != nil {
@@ -189,9 +189,9 @@ func newMoveImportCommand(t *target) *cobra.Command {
 		if arrival.Receipt != nil {
 			file := cmp.Or(*receipt, arrival.Slug+".receipt")
 			if err := WriteFile(cmd.Context(), file, func(w io.Writer) error { return printJSON(w, arrival.Receipt) }); err != nil {
-				return fmt.Errorf("the organization has arrived, but its receipt was not written; run the command again: %w", err)
+				return fmt.Errorf("the organization was imported, but the receipt could not be written; run the command again: %w", err)
 			}
-			cmd.PrintErrf("Next, at the old cluster: domicile move finish %s --receipt %s\n", arrival.ID, file)
+			cmd.PrintErrf("Next, run this against the old cluster: domicile move finish %s --receipt %s\n", arrival.ID, file)
 		}
 		return t.printArrival(cmd, &arrival)
 	}

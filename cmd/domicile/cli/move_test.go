@@ -79,7 +79,7 @@ func wantSameFiles(t *testing.T, got, want map[string]string, ignored string) {
 		return strings.Split(regexp.MustCompile(ignored).ReplaceAllString(text, ""), "\n")
 	}
 	if len(want) < 10 {
-		t.Errorf("an export of %d files", len(want))
+		t.Errorf("the export has only %d files", len(want))
 	}
 	for name := range want {
 		gotLines, wantLines := lines(got[name]), lines(want[name])
@@ -192,7 +192,7 @@ func TestOrgCopy(t *testing.T) {
 	files := test.exportFiles()
 	for name, text := range files {
 		if found := regexp.MustCompile(`acme\.example|Zoë|Köchin|Ivy|127\.0\.0\.1`).FindString(text); found != "" {
-			t.Errorf("%s has %s", name, found)
+			t.Errorf("%s contains %s", name, found)
 		}
 	}
 	if !strings.Contains(files["scim-users"], "user-205@acme.invalid") || !strings.Contains(files["teams"], "Küche/Bar") {
@@ -236,7 +236,7 @@ func TestOrgRestore_everything(t *testing.T) {
 	s.run("domain", "delete", "acme", "hopper.example", "--yes")
 	s.run("org", "update", "acme", "--name", "Emca")
 	if out := s.run(restore...); !strings.Contains(out, "To undo this: domicile org restore acme --from us-") {
-		t.Errorf("no way back in %s", out)
+		t.Errorf("no undo command in %s", out)
 	}
 	s.run("domain", "verify", "acme", "hopper.example")
 	wantSameFiles(t, s.exportFiles(), before, `"(version|since|cursor|\w+_at)": .*`)

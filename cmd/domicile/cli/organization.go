@@ -13,9 +13,9 @@ func newOrgCommand() *cobra.Command {
 	t, do := new(target), api.Do
 	n := organizationResource(t)
 	get := newShowCommand(n, "get", do.GetOrganization, "Show an organization")
-	remove := newActionCommand(t, "delete", do.DeleteOrganization, "", "Organization %s is deleted.")
+	remove := newActionCommand(t, "delete", do.DeleteOrganization, "", "Deleted organization %s.")
 	get.Use, remove.Use = "get SLUG|ID", "delete SLUG|ID"
-	return newCommandGroup("org", "Organizations of a region", t,
+	return newCommandGroup("org", "Manage the organizations in a region", t,
 		newOrgCreateCommand(n), newListCommand(n, "list", do.ListOrganizations, "List all organizations"), get, newOrgUpdateCommand(n), remove,
 		newOrgRestoreCommand(t), newOrgExportCommand(t), newOrgMoveCommand(t), newOrgCopyCommand(t), newOrgAttributesCommand(t))
 }
@@ -37,7 +37,7 @@ func formatSCIMState(o *api.Organization) string {
 
 func newOrgCreateCommand(n resource[api.Organization]) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "create SLUG", Short: "Make an organization", Args: ValidateArgs(cobra.ExactArgs(1)),
+		Use: "create SLUG", Short: "Create an organization", Args: ValidateArgs(cobra.ExactArgs(1)),
 		Example: "domicile org create acme --name 'Acme Inc.' --domain acme.example --root-email root@acme.example",
 	}
 	fields := addFieldFlags(cmd, reflect.TypeFor[api.OrganizationFields]())
@@ -56,7 +56,7 @@ func newOrgCreateCommand(n resource[api.Organization]) *cobra.Command {
 }
 
 func newOrgUpdateCommand(n resource[api.Organization]) *cobra.Command {
-	cmd := &cobra.Command{Use: "update SLUG|ID", Short: "Change what the flags name; the rest stays", Args: ValidateArgs(cobra.ExactArgs(1))}
+	cmd := &cobra.Command{Use: "update SLUG|ID", Short: "Update an organization; only the specified fields change", Args: ValidateArgs(cobra.ExactArgs(1))}
 	fields := addFieldFlags(cmd, reflect.TypeFor[api.OrganizationFields]())
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		body, err := fields.body(cmd)
@@ -64,7 +64,7 @@ func newOrgUpdateCommand(n resource[api.Organization]) *cobra.Command {
 			return err
 		}
 		if len(body) == 0 {
-			return Usagef("say what to change: --name, --domain, --scim, …; see domicile org update --help")
+			return Usagef("nothing to update; specify a flag such as --name, --domain or --scim (see domicile org update --help)")
 		}
 		if body["suspended"] == true && isInteractive(cmd) {
 			if err := confirmSuspension(cmd, n, args[0]); err != nil {
@@ -82,5 +82,5 @@ func confirmSuspension(cmd *cobra.Command, n resource[api.Organization], name st
 	if err != nil {
 		return err
 	}
-	return promptYesNo(cmd, fmt.Sprintf("Suspend %s: %d people could no longer sign in, %d sessions would end at once?", name, preview.LockedOut, preview.Sessions))
+	return promptYesNo(cmd, fmt.Sprintf("Suspend %s, locking out %d users and ending %d sessions immediately?", name, preview.LockedOut, preview.Sessions))
 }

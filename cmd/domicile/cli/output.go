@@ -91,7 +91,7 @@ const outputJSON Output = "json"
 
 // AddFlag adds the --output flag to cmd and its subcommands.
 func (o *Output) AddFlag(cmd *cobra.Command) {
-	cmd.PersistentFlags().VarP(o, "output", "o", "table or json")
+	cmd.PersistentFlags().VarP(o, "output", "o", "output format: table or json")
 }
 
 // IsJSON reports whether the output is JSON.
@@ -105,7 +105,7 @@ func (o *Output) Set(text string) error {
 	case string(outputJSON):
 		*o = outputJSON
 	default:
-		return errors.New("it must be table or json")
+		return errors.New("must be table or json")
 	}
 	return nil
 }

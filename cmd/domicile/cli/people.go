@@ -28,7 +28,7 @@ const (
 func (c *client) resolveUser(ctx context.Context, path, name string, scope userScope) (string, error) {
 	name, _ = text.ParseName(name)
 	if name == "" {
-		return "", Usagef("the user is empty; say an id, a user name or an e-mail address")
+		return "", Usagef("the user must not be empty; specify an ID, user name or email address")
 	}
 	err := c.call(ctx, http.MethodGet, path+"/users/"+url.PathEscape(name), nil, nil)
 	if errorStatus(err) != http.StatusNotFound {
@@ -67,9 +67,9 @@ type userNotFoundError struct {
 
 func (e *userNotFoundError) Error() string {
 	if e.scope == deletedUsers {
-		return fmt.Sprintf("there is no deleted user %q", e.name)
+		return fmt.Sprintf("deleted user %q not found", e.name)
 	}
-	return fmt.Sprintf("there is no user %q", e.name)
+	return fmt.Sprintf("user %q not found", e.name)
 }
 
 // ignoreNotFound returns nil if err is a 404 response, and err otherwise.
@@ -92,7 +92,7 @@ func requireSingleMatch[T any](matches []T, name string, describe func(T) (id, l
 		id, label := describe(match)
 		candidates = append(candidates, id+" ("+label+")")
 	}
-	return "", fmt.Errorf("%s could be each of %d; say which by its id: %s", name, len(matches), strings.Join(candidates, ", "))
+	return "", fmt.Errorf("%s matches %d teams; specify one by ID: %s", name, len(matches), strings.Join(candidates, ", "))
 }
 
 // resolveUsers resolves IDs, user names or email addresses to user IDs.

@@ -78,7 +78,7 @@ func TestOutput_printsMessagesAsJSON(t *testing.T) {
 			t.Errorf("%v: exit %d %s: %s", args, code, stderr, out)
 		}
 	}
-	s.expectError(2, "table or json", "org", "list", "-o", "yaml")
+	s.expectError(2, "output format: table or json", "org", "list", "-o", "yaml")
 }
 
 // IDs created by early releases may begin with a hyphen.

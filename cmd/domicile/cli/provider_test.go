@@ -42,7 +42,7 @@ func TestProvider(t *testing.T) {
 	}
 	var got api.Provider
 	if s.runJSON(&got, "provider", "show", issuer.URL); len(got.Moves) != 1 || got.ConnectionCount != 1 {
-		t.Errorf("shown %+v", got)
+		t.Errorf("got %+v", got)
 	}
 	s.expectError(1, "keeps nothing of https://unknown.example", "provider", "show", "https://unknown.example")
 	s.expectError(2, "usage", "provider", "show")
@@ -57,6 +57,6 @@ func TestConnection_algorithm(t *testing.T) {
 	s.expectError(2, "either --accept or --any", "connection", "algorithm", "acme", created.ID, "--any", "--accept", "ES256")
 	s.expectError(1, "has not offered ES256", "connection", "algorithm", "acme", created.ID, "--accept", "ES256")
 	if out := collapseSpaces(s.run("connection", "algorithm", "acme", created.ID, "--any")); !strings.Contains(out, "algorithm - algorithm offered - ") {
-		t.Fatalf("shown\n%s", out)
+		t.Fatalf("unexpected output:\n%s", out)
 	}
 }

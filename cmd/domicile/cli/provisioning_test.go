@@ -35,11 +35,11 @@ func TestSettings(t *testing.T) {
 	s.run("org", "update", "acme", "--plan", "")
 	s.expectError(2, "--provider-port must be a number", "settings", "set", "--provider-port", "https")
 	if out := collapseSpaces(s.run("settings", "set", "--provider-port", "8443,9443")); !strings.Contains(out, "provider ports 8443, 9443 ") {
-		t.Fatalf("set\n%s", out)
+		t.Fatalf("unexpected output:\n%s", out)
 	}
 	s.run("settings", "set", "--plan=", "--default-plan=", "--provider-port=")
 	if s.runJSON(&got, "settings", "get"); len(got.Plans) != 0 || len(got.ProviderPorts) != 0 {
-		t.Fatalf("left %+v", got)
+		t.Fatalf("after clearing: %+v", got)
 	}
 }
 
@@ -48,7 +48,7 @@ func TestOrg_provisioning(t *testing.T) {
 	var org api.Organization
 	s.runJSON(&org, "org", "create", "acme", "--scim", "off", "--scim-principal", "Okta", "--scim-token-mode", "single", "--delete-policy", "deactivate")
 	if org.SCIM != "off" || org.SCIMBase != "" || org.Principal != "Okta" || org.TokenMode != "single" || org.DeletePolicy != "deactivate" {
-		t.Fatalf("made %+v", org)
+		t.Fatalf("created %+v", org)
 	}
 	s.expectError(1, "before single sign-on is set up", "org", "update", "acme", "--scim", "active")
 	s.run("settings", "set", "--scim-without-sign-in")
@@ -76,7 +76,7 @@ func TestScimClient(t *testing.T) {
 	var created api.CreatedScimClient
 	s.runJSON(&created, "scim-client", "create", "acme", "--name", "Okta", "--redirect-uri", "https://idp.example/back")
 	if created.Secret == "" || created.TokenURL == "" {
-		t.Fatalf("made %+v", created)
+		t.Fatalf("created %+v", created)
 	}
 	if list := s.run("scim-client", "list", "acme"); strings.Contains(list, string(created.Secret)) || !strings.Contains(list, "Okta  https://idp.example/back") {
 		t.Fatalf("listed\n%s", list)
@@ -101,7 +101,7 @@ func TestSchema(t *testing.T) {
 	}
 	got := s.run("schema", "get", "acme", urn)
 	if _, stderr, code := s.runRaw(got, "schema", "put", "acme", "-", "--url", s.url, "--token-file", s.tokenFile); code != 0 {
-		t.Fatalf("what was read cannot be put back: %s\n%s", stderr, got)
+		t.Fatalf("the output of schema get was rejected by schema put: %s\n%s", stderr, got)
 	}
 	s.expectError(1, "has no id", "schema", "put", "acme", writeFile(t, "empty.json", "{}"))
 	s.expectError(1, "must hold a JSON object", "schema", "put", "acme", writeFile(t, "list.json", "[]"))
@@ -178,7 +178,7 @@ func TestSyncLog(t *testing.T) {
 	body := writeFile(t, "user.json", `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"bob@acme.example"}`)
 	out := s.run("sync-log", "try", "acme", "post", "/Users", "--body", body)
 	if !strings.Contains(out, "would POST  User bob@acme.example: ") || !strings.HasPrefix(out, "status      201\n") {
-		t.Fatalf("it would\n%s", out)
+		t.Fatalf("unexpected dry run output:\n%s", out)
 	}
 	var replayed api.ScimRehearsal
 	s.runJSON(&replayed, "sync-log", "replay", "acme", rows[0].ID)

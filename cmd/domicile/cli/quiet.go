@@ -8,9 +8,8 @@ import (
 
 func newQuietCommand() *cobra.Command {
 	t, do := new(target), api.Do
-	end := newActionCommand(t, "end", do.EndQuiet, "", "The region sends mails, webhooks and logouts.")
-	end.Long = "Says that this restored region is the real one. Mails and logouts that waited are sent, or with --drop forgotten;\n" +
-		"webhooks get every event since the backup. Never run it against a drill."
-	return newCommandGroup("quiet", "Whether a restored region sends mails, webhooks and logouts", t,
-		newShowCommand(resource[api.Quiet]{target: t}, "show", do.GetQuiet, "Tell whether the region is quiet, and what waits"), end)
+	end := newActionCommand(t, "end", do.EndQuiet, "", "The region now sends emails, webhooks and logout requests.")
+	end.Long = "Confirms that this restored region is the production region. Queued emails and logout requests are sent, or\ndiscarded if you pass --drop. Webhooks receive every event since the backup. Never run this command during a\nrestore drill."
+	return newCommandGroup("quiet", "Manage quiet mode, in which a restored region sends no emails, webhooks or logout requests", t,
+		newShowCommand(resource[api.Quiet]{target: t}, "show", do.GetQuiet, "Show whether the region is in quiet mode, and what is queued"), end)
 }

@@ -18,7 +18,7 @@ import (
 func newOrgRestoreCommand(t *target) *cobra.Command {
 	o := api.Do.RecoverOrganization
 	var dryRun, yes bool
-	cmd := newOperationCommand("restore", o.Spec, "Bring an organization back to what a backup has of it", func(cmd *cobra.Command, args []string, in any) error {
+	cmd := newOperationCommand("restore", o.Spec, "Restore an organization from a backup", func(cmd *cobra.Command, args []string, in any) error {
 		body := make(map[string]any)
 		if fields, ok := in.(map[string]any); ok {
 			maps.Copy(body, fields)
@@ -42,7 +42,7 @@ func newOrgRestoreCommand(t *target) *cobra.Command {
 			next := mergeRecovery(total, result)
 			if next.Undo != total.Undo || next.Undo != "" && len(next.UndoAlso) > len(total.UndoAlso) {
 				body["without_undo"] = true
-				cmd.PrintErrf("To undo this: %s\n", undoCommand(args[0], &next))
+				cmd.PrintErrf("To undo this restore, run: %s\n", undoCommand(args[0], &next))
 			}
 			if total = next; total.Left == 0 {
 				return errors.Join(t.printRecovery(cmd, &total, "done"), checkRecoveryComplete(&total))
@@ -50,14 +50,11 @@ func newOrgRestoreCommand(t *target) *cobra.Command {
 			cmd.PrintErrf("%d steps done, %d left\n", total.Done, total.Left)
 		}
 	})
-	cmd.Long = "Who and what was deleted or changed by hand since the backup comes back: invited users, teams, rules, roles, connections and more.\n" +
-		"What the identity provider did stays, and so does what was revoked, replaced, disabled or withheld, unless its id is given with --also.\n" +
-		"A preview is shown first. A deleted organization, named by its slug or id, first returns as it was when it was deleted.\n" +
-		"Run the command again if it was interrupted: it goes on with what is left."
+	cmd.Long = "Restores what was manually deleted or changed since the backup, including invited users, teams, group mappings, roles\nand connections. Changes made by the identity provider are kept. Anything that was revoked, replaced, disabled or\nwithheld also stays that way, unless you pass its ID with --also. A preview is shown first.\nA deleted organization, specified by slug or ID, is first restored to its state at the time of deletion.\nIf the command is interrupted, run it again to apply the remaining steps."
 	cmd.Example = "domicile org restore acme --from 2026-12-22T20:00:00Z --dry-run\n" +
 		"domicile org restore acme --from us-20261222T200000Z.backup --only teams --only rules\n" +
 		"domicile org restore acme"
-	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "only show what would come back")
+	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "show what would be restored, without changing anything")
 	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation")
 	return cmd
 }
@@ -109,7 +106,7 @@ func sendRecovery(t *target, cmd *cobra.Command, o api.Operation[api.Recovery, a
 		return result, err
 	}
 	c.enableBackupRetries()
-	defer showWaiting(t.progress, "the region to read the backup and work through the changes")()
+	defer showWaiting(t.progress, "the region to read the backup and process the changes")()
 	err = c.call(cmd.Context(), o.Method, path, in, &result)
 	return result, err
 }
@@ -120,12 +117,12 @@ func confirmRecovery(cmd *cobra.Command, t *target, plan *api.Recovered, yes boo
 	case yes:
 		return nil
 	case !isInteractive(cmd):
-		return Usagef("look with --dry-run, then add --yes")
+		return Usagef("preview with --dry-run, then add --yes to confirm")
 	}
 	if err := t.printRecovery(cmd, plan, "possible"); err != nil {
 		return err
 	}
-	return promptYesNo(cmd, fmt.Sprintf("Take these %d steps?", plan.Done+plan.Left))
+	return promptYesNo(cmd, fmt.Sprintf("Apply these %d steps?", plan.Done+plan.Left))
 }
 
 // printRecovery prints the steps of a restore and the number of users who gain or lose access.
@@ -133,15 +130,15 @@ func (t *target) printRecovery(cmd *cobra.Command, r *api.Recovered, doneLabel s
 	if err := t.print(cmd.OutOrStdout(), r, recoveryTable(r, doneLabel)); err != nil {
 		return err
 	}
-	cmd.PrintErrf("From %s. People who gain access: %d; who lose access: %d.\n", r.Backup.Name, r.Gain, r.Lose)
+	cmd.PrintErrf("Backup: %s. Users who gain access: %d. Users who lose access: %d.\n", r.Backup.Name, r.Gain, r.Lose)
 	if len(r.Doubts) > 0 {
-		cmd.PrintErrln("The deleted organization has no copy, so changes since the backup are not known:")
+		cmd.PrintErrln("No copy of the organization was saved when it was deleted, so changes since the backup are unknown:")
 	}
 	for _, doubt := range r.Doubts {
 		cmd.PrintErrln("  - " + sanitize(doubt))
 	}
 	if r.Left > 0 {
-		cmd.PrintErrf("The preview is INCOMPLETE: there was no time to try %d steps, and the numbers leave them out. Preview one part at a time with --only.\n", r.Left)
+		cmd.PrintErrf("The preview is INCOMPLETE: it timed out before trying %d steps, which are not included in the counts. Use --only to preview one part at a time.\n", r.Left)
 	}
 	return nil
 }
@@ -157,7 +154,7 @@ func checkRecoveryComplete(r *api.Recovered) error {
 	if rejected == 0 {
 		return nil
 	}
-	return fmt.Errorf("steps that were refused: %d; see above", rejected)
+	return fmt.Errorf("steps rejected: %d; see above for details", rejected)
 }
 
 // recoveryTable returns a table with one row for each field that a step changes. doneLabel is the outcome shown for
@@ -165,7 +162,7 @@ func checkRecoveryComplete(r *api.Recovered) error {
 func recoveryTable(r *api.Recovered, doneLabel string) table {
 	tbl := table{
 		headers:   []string{"PART", "CHANGE", "NAME", "ID", "OUTCOME", "FIELD", "CURRENT", "NEW"},
-		emptyText: "Nothing that comes back: the organization has all that it had.",
+		emptyText: "Nothing to restore: the organization is not missing anything from the backup.",
 	}
 	outcomes := map[string]string{"done": doneLabel, "chosen": "only with --also", "untried": "not tried"}
 	for _, step := range r.Steps {

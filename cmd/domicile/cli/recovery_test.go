@@ -52,7 +52,7 @@ func TestOrgRestore_undoesADeletionAndPrintsAnExactUndo(t *testing.T) {
 	before := s.run("org", "get", "acme")
 	s.run("org", "delete", "acme", "--yes")
 	if s.run("org", "restore", "acme", "--yes"); s.run("org", "get", "acme") != before {
-		t.Errorf("it came back as %s", s.run("org", "get", "acme"))
+		t.Errorf("the organization was restored as %s", s.run("org", "get", "acme"))
 	}
 	out := s.run("org", "restore", "acme", "--from", backupName, "--yes")
 	for _, text := range []string{"name Emca Acme", "only with --also, WIDENS ACCESS", "sign_in.session_idle 3600 0"} {
@@ -65,7 +65,7 @@ func TestOrgRestore_undoesADeletionAndPrintsAnExactUndo(t *testing.T) {
 	s.run(append(strings.Fields(undo), "--yes")...)
 	var acme api.Organization
 	if s.runJSON(&acme, "org", "get", "acme"); acme.Name != "Emca" || acme.SignIn.RequireSSO {
-		t.Errorf("after %s it is %+v", undo, acme)
+		t.Errorf("after %s the organization is %+v", undo, acme)
 	}
 }
 

@@ -13,7 +13,7 @@ import (
 func newSetReferenceCommand(t *target, kind, example string) *cobra.Command {
 	return &cobra.Command{
 		Use: "set-reference-id ORGANIZATION " + argPlaceholder(kind) + " REFERENCE-ID", Args: ValidateArgs(cobra.ExactArgs(3)),
-		Short:   "Give a " + kind + " the id that it has in your own database; an empty one removes it",
+		Short:   "Set the reference ID of a " + kind + " (its ID in your own database); an empty value removes it",
 		Example: "domicile " + kind + " set-reference-id acme " + example + " 4711",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c, path, err := t.organization(cmd, args[0])
@@ -28,7 +28,7 @@ func newSetReferenceCommand(t *target, kind, example string) *cobra.Command {
 			if err := c.call(cmd.Context(), http.MethodPut, path+"/reference-ids", body, nil); err != nil {
 				return err
 			}
-			return t.PrintResult(cmd.OutOrStdout(), "The reference id of %s is %s.", args[1], cmp.Or(args[2], "removed"))
+			return t.PrintResult(cmd.OutOrStdout(), "The reference ID of %s is now %s.", args[1], cmp.Or(args[2], "removed"))
 		},
 	}
 }

@@ -24,20 +24,11 @@ func newRestoreCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "restore --config FILE --from NAME|--backup FILE|--from-data DIR",
 		Short: "Restore a lost region from a backup or from the disk of one of its nodes", Args: ValidateArgs(cobra.NoArgs),
-		Long: "Makes the data directory of one node, from which a region is founded again that cannot go on. The restored node starts\n" +
-			"as the only voter; the others then join it with empty directories. Stop every node first. The restored region sends no mails,\n" +
-			"webhooks and logouts until domicile quiet end says that it is the real one, and no drill.\n\n" +
-			"--from and --backup are for a region that lost all nodes, and want a data directory without data. --from reads the backup\n" +
-			"location of the configuration: a name, a time for the last backup before it, or latest. --backup reads a file. Neither asks.\n\n" +
-			"--from-data DIR, after the majority was lost for good, takes what one node still has on its disk, mostly newer than any\n" +
-			"backup. DIR is the data directory of this node, which is made over, or a copy of any node's, which stays as it is. It says\n" +
-			"up to when the data reaches and asks; without a terminal it wants --yes.\n\n" +
-			"Refused: a data directory that another process uses, data of another region or cluster, a key that the key ring lacks, a\n" +
-			"node that is not among its seeds, and a region of which a seed still runs with data.",
+		Long: "Creates the data directory of one node, from which a region that cannot recover on its own is rebuilt. Stop every node\nfirst. The restored node starts as the only voter, and the other nodes then join it with empty data directories.\nThe restored region sends no emails, webhooks or logout requests until you run domicile quiet end to confirm that\nit is the production region and not a drill.\n\nUse --from or --backup if the region lost all of its nodes. Both require a data directory without data, and neither\nasks for confirmation. --from reads from the configured backup location. It accepts a backup name, a time (which\nselects the last backup before it), or latest. --backup reads a file.\n\nUse --from-data DIR if a majority of the nodes is permanently lost. It restores from the disk of one node, which is\nusually newer than any backup. DIR is either this node's data directory, which is converted in place, or a copy of\nany node's data directory, which is left unchanged. The command shows how recent the data is and asks for\nconfirmation. Without a terminal, it requires --yes.\n\nThe restore fails if another process is using the data directory, the data belongs to another region or cluster, a\nrequired key is missing from the keyring, the node is not one of its own seeds, or a seed is still running with data.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			sources := slices.DeleteFunc([]string{from, backup, data}, func(s string) bool { return s == "" })
 			if file == "" || len(sources) != 1 {
-				return Usagef("say for which node and from what: --config FILE, and one of --from NAME, --backup FILE and --from-data DIR")
+				return Usagef("specify --config FILE and exactly one of --from NAME, --backup FILE or --from-data DIR")
 			}
 			cfg, err := config.Load(file)
 			if err != nil {
@@ -47,7 +38,7 @@ func newRestoreCommand() *cobra.Command {
 				return err
 			}
 			next := [][]string{{"data directory", cfg.DataDir}, {"next", "start this node, then the others with empty data directories"},
-				{"quiet", "the region sends no mails, webhooks and logouts until you say that it is the real one: domicile quiet end"}}
+				{"quiet", "the region sends no emails, webhooks or logout requests until you confirm that it is the production region with domicile quiet end"}}
 			if data != "" {
 				report, err := restoreData(cmd, cfg, data, yes)
 				if err != nil {
@@ -69,10 +60,10 @@ func newRestoreCommand() *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&file, "config", "", "configuration file of the node")
-	cmd.Flags().StringVar(&from, "from", "", "backup in the backup location: its `name`, a time, or latest")
-	cmd.Flags().StringVar(&backup, "backup", "", "backup file")
-	cmd.Flags().StringVar(&data, "from-data", "", "data directory of a node that is stopped")
-	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask before --from-data founds the region again")
+	cmd.Flags().StringVar(&from, "from", "", "backup to restore from the backup location: a `name`, a time, or latest")
+	cmd.Flags().StringVar(&backup, "backup", "", "backup file to restore")
+	cmd.Flags().StringVar(&data, "from-data", "", "data directory of a stopped node")
+	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation with --from-data")
 	guard.addFlags(cmd)
 	out.AddFlag(cmd)
 	return cmd
@@ -80,7 +71,7 @@ func newRestoreCommand() *cobra.Command {
 
 func restoreFile(cmd *cobra.Command, cfg config.Config, path string) (backupReport, error) {
 	if backup.IsCopy(path) { // The restored region would lack its other organizations, keys and settings.
-		return backupReport{}, fmt.Errorf("%s is the copy of one deleted organization, not a backup of the region; use domicile org restore", path)
+		return backupReport{}, fmt.Errorf("%s is a copy of one deleted organization, not a backup of the region; use domicile org restore", path)
 	}
 	f, err := os.Open(path)
 	if err != nil {
@@ -110,8 +101,7 @@ func restoreFromLocation(cmd *cobra.Command, cfg config.Config, selector string)
 		return report, err
 	}
 	if doubt != nil && doubt.Serious {
-		return report, fmt.Errorf("nothing was restored, because %s may be the backup of a region that was started empty by accident: "+
-			"choose with --from %s, or --from %[1]s", found.Name, doubt.Older.Name)
+		return report, fmt.Errorf("nothing was restored, because %s may be a backup of a region that was accidentally started empty; choose explicitly with --from %s or --from %[1]s", found.Name, doubt.Older.Name)
 	}
 	err = l.read(cmd, found.Name, func(d *backupReader) error {
 		summary, err := node.Restore(cmd.Context(), cfg, found.Name, d, newWarningLogger(cmd.ErrOrStderr()))
@@ -126,18 +116,15 @@ func restoreFromLocation(cmd *cobra.Command, cfg config.Config, selector string)
 // may be lost, and asks for confirmation.
 func restoreData(cmd *cobra.Command, cfg config.Config, dir string, yes bool) (ledgerReport, error) {
 	confirmRestore := func(found storage.BackupSummary) error {
-		fmt.Fprintf(cmd.ErrOrStderr(), "%s holds region %s up to change %d of %s: %d organizations, %d users.\n"+
-			"Whatever the region acknowledged later, and this node had not received, is LOST. What was under way may be there although\n"+
-			"nobody was told that it was done.\n"+
-			"The other nodes must never start with their old data again: empty their data directories before you start them.\n",
+		fmt.Fprintf(cmd.ErrOrStderr(), "%s contains the data of region %s up to change %d at %s: %d organizations, %d users.\nAny later change that the region acknowledged but this node did not receive is LOST. Changes that were in progress\nmay be included even though they were never acknowledged.\nThe other nodes must never start with their old data again. Empty their data directories before you start them.\n",
 			dir, found.Region, found.Seq, found.Time.Format(time.RFC3339), found.Organizations, found.Users)
 		if yes {
 			return nil
 		}
 		if !isInteractive(cmd) {
-			return Usagef("nothing was changed; to go on without being asked, add --yes")
+			return Usagef("nothing was changed; add --yes to continue without confirmation")
 		}
-		return promptYesNo(cmd, "Found the region again from this data?")
+		return promptYesNo(cmd, "Restore the region from this data?")
 	}
 	summary, err := node.RestoreData(cmd.Context(), cfg, dir, confirmRestore, newWarningLogger(cmd.ErrOrStderr()))
 	return newLedgerReport(summary), err

@@ -22,8 +22,8 @@ type claimGuard struct {
 }
 
 func (g *claimGuard) addFlags(cmd *cobra.Command) {
-	cmd.Flags().StringSliceVar(&g.claims, "unless-claims", nil, "in a pod of Kubernetes, refuse if a volume claim with one of these `names` exists")
-	cmd.Flags().DurationVar(&g.timeout, "claims-timeout", time.Minute, "for how long --unless-claims tries to reach Kubernetes")
+	cmd.Flags().StringSliceVar(&g.claims, "unless-claims", nil, "when running in a Kubernetes pod, fail if a volume claim with one of these `names` exists")
+	cmd.Flags().DurationVar(&g.timeout, "claims-timeout", time.Minute, "how long --unless-claims keeps trying to reach Kubernetes")
 	addServiceAccountFlag(cmd, &g.account)
 }
 
@@ -34,10 +34,10 @@ func (g *claimGuard) check(ctx context.Context) error {
 	}
 	for _, name := range g.claims {
 		if name == "" || url.PathEscape(name) != name {
-			return Usagef("%q is not the name of a volume claim", name)
+			return Usagef("%q is not a valid volume claim name", name)
 		}
 	}
-	k, err := newKubernetesClient(g.account, "--unless-claims works only in a pod of Kubernetes")
+	k, err := newKubernetesClient(g.account, "--unless-claims works only in a Kubernetes pod")
 	if err != nil {
 		return err
 	}
@@ -54,8 +54,7 @@ func (g *claimGuard) check(ctx context.Context) error {
 		}
 	}
 	if len(existing) > 0 {
-		return fmt.Errorf("nothing was restored, because other nodes still have volume claims (%s), and could continue the old region "+
-			"beside the restored one; after a rollback, keep the claims and start the region again", strings.Join(existing, ", "))
+		return fmt.Errorf("nothing was restored, because other nodes still have volume claims (%s) and could keep running the old region alongside the restored one; after a rollback, keep the claims and start the region again", strings.Join(existing, ", "))
 	}
 	return nil
 }

@@ -31,7 +31,7 @@ func newGuardedRestore(t *testing.T, status func(claim string) int) func(args ..
 func (n *stoppedNode) wantNoData() {
 	n.t.Helper()
 	if _, err := os.Stat(n.path("data")); !errors.Is(err, os.ErrNotExist) {
-		n.t.Errorf("the refused restore left a directory: %v", err)
+		n.t.Errorf("the rejected restore left a directory: %v", err)
 	}
 }
 
@@ -54,7 +54,7 @@ func TestRestore_failsForEverySourceWhileAnotherClaimExists(t *testing.T) {
 	n.must(err)
 	n.expect(1, wantErr, restore("--from-data", n.path("data"), "--yes")...)
 	if after, err := os.ReadFile(n.path("data/node.json")); err != nil || string(after) != string(before) {
-		t.Errorf("the survivor was converted in place: %v", err)
+		t.Errorf("the surviving node's data was modified in place: %v", err)
 	}
 
 	n.must(os.Rename(n.path("data"), n.path("survivor")))

@@ -43,9 +43,9 @@ func New(version string, others ...*cobra.Command) *cobra.Command {
 	root.AddCommand(others...)
 	addConfirmation(root)
 	root.Long = root.Short + ".\n\n" +
-		"Exit status: 0 when it is done; 2 for an invalid command line, such as one with an unknown flag, without\n" +
-		"a required one, or with too many arguments: nothing was tried; 1 when it failed for another reason. A node that\n" +
-		"must not go on exits with 75 (its disk hangs or fails) or 78 (its log holds what this release must not apply)."
+		"Exit status: 0 on success, 2 for an invalid command line, and 1 for any other failure. A command line is invalid if,\n" +
+		"for example, it has an unknown flag, lacks a required flag or has too many arguments; nothing is attempted then.\nA node that cannot safely continue exits with 75 (its disk hangs or fails) or 78 (its log contains entries that\n" +
+		"this release must not apply)."
 	root.SilenceUsage, root.SilenceErrors, root.Version = true, true, version
 	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error {
 		msg, _, _ := strings.Cut(err.Error(), ": strconv.") // Go's function names mean nothing to users

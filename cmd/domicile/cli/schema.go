@@ -15,17 +15,16 @@ import (
 func newSchemaCommand() *cobra.Command {
 	t, do := new(target), api.Do
 	n := resource[api.ExtensionSchema]{target: t, columns: "ID id, NAME name, RESOURCE resource, ATTRIBUTES attributes", emptyText: "No extension schemas."}
-	return newCommandGroup("schema", "Extension schemas of an organization", t,
+	return newCommandGroup("schema", "Manage an organization's SCIM extension schemas", t,
 		newSchemaPutCommand(t), newListCommand(n, "list", do.ListSchemas, ""), newSchemaGetCommand(t),
-		newActionCommand(t, "delete", do.DeleteSchema, "", "Schema %s is deleted."))
+		newActionCommand(t, "delete", do.DeleteSchema, "", "Deleted schema %s."))
 }
 
 func newSchemaPutCommand(t *target) *cobra.Command {
 	var resource string
 	cmd := &cobra.Command{
-		Use: "put ORGANIZATION FILE", Short: "Make or widen an extension schema", Args: ValidateArgs(cobra.ExactArgs(2)),
-		Long: "Reads a schema in the form of RFC 7643 section 7 from a file, - for standard input. Attributes may be added to a\n" +
-			"schema that is there; what users or groups may hold values of stays.",
+		Use: "put ORGANIZATION FILE", Short: "Create or extend an extension schema", Args: ValidateArgs(cobra.ExactArgs(2)),
+		Long: "Reads a schema in the format of RFC 7643 section 7 from a file, or from standard input if FILE is -. You can add\nattributes to an existing schema, but you cannot remove any, because users or groups may have values for them.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			document, err := readDocument(args[1], cmd.InOrStdin())
 			if err != nil {
@@ -36,12 +35,12 @@ func newSchemaPutCommand(t *target) *cobra.Command {
 			}
 			urn, _ := document["id"].(string)
 			if urn == "" {
-				return fmt.Errorf("%s has no id", args[1])
+				return fmt.Errorf("%s has no id field", args[1])
 			}
-			return t.sendAndReport(cmd, api.Do.PutSchema.Spec, []string{args[0], urn}, document, "Schema %s is in force.", urn)
+			return t.sendAndReport(cmd, api.Do.PutSchema.Spec, []string{args[0], urn}, document, "Saved schema %s.", urn)
 		},
 	}
-	cmd.Flags().StringVar(&resource, "resource", "", "User or Group, where the file does not say")
+	cmd.Flags().StringVar(&resource, "resource", "", "resource type that the schema extends, User or Group, if the file does not specify it")
 	return cmd
 }
 
@@ -58,7 +57,7 @@ func readDocument(file string, stdin io.Reader) (map[string]any, error) {
 	decoder := json.NewDecoder(bytes.NewReader(raw))
 	decoder.UseNumber()
 	if err := decoder.Decode(&document); err != nil || document == nil {
-		return nil, fmt.Errorf("%s must hold a JSON object: { … }", file)
+		return nil, fmt.Errorf("%s must contain a JSON object: { … }", file)
 	}
 	return document, nil
 }

@@ -28,7 +28,7 @@ func parsePlan(text string) (api.Plan, error) {
 		}
 	}
 	if !ok || name == "" {
-		return api.Plan{}, Usagef("--plan must be NAME=sign-in+scim, with none, one or both of sign-in and scim")
+		return api.Plan{}, Usagef("--plan must have the form NAME=sign-in+scim, where sign-in and scim are both optional")
 	}
 	return p, nil
 }
@@ -53,24 +53,24 @@ func settingsRows(s *api.Settings) [][]string {
 	case s.RequestRate < 0:
 		rate = "no limit"
 	}
-	return [][]string{{"plans", cmp.Or(strings.Join(plans, ", "), "none: every organization may use everything")}, {"request rate", rate}}
+	return [][]string{{"plans", cmp.Or(strings.Join(plans, ", "), "none; every organization can use all features")}, {"request rate", rate}}
 }
 
 func newSettingsCommand() *cobra.Command {
 	t := new(target)
 	n := resource[api.Settings]{target: t, firstRows: "plans, default plan, new scim, scim without sign-in, request rate", extraRows: settingsRows}
-	return newCommandGroup("settings", "The settings of a region", t,
+	return newCommandGroup("settings", "Manage the settings of a region", t,
 		newShowCommand(n, "get", api.Do.GetSettings, "Show the region's settings"), newSettingsSetCommand(n))
 }
 
 func newSettingsSetCommand(n resource[api.Settings]) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "set", Short: "Change what the flags name; the rest stays", Args: ValidateArgs(cobra.NoArgs),
+		Use: "set", Short: "Update an organization; only the specified fields change", Args: ValidateArgs(cobra.NoArgs),
 		Example: "domicile settings set --plan basic=sign-in --plan business=sign-in+scim --default-plan basic",
 	}
 	fields := addFieldFlags(cmd, reflect.TypeFor[api.Settings]())
 	var plans []string
-	cmd.Flags().StringSliceVar(&plans, "plan", nil, "a plan and what it includes, `NAME=sign-in+scim`"+repeatableUsage)
+	cmd.Flags().StringSliceVar(&plans, "plan", nil, "a plan and its features, as `NAME=sign-in+scim`"+repeatableUsage)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		body, err := fields.body(cmd)
 		if err != nil {

@@ -18,17 +18,17 @@ import (
 func newSessionCommand() *cobra.Command {
 	t := new(target)
 	n := resource[api.PersonSession]{
-		target: t, emptyText: "Nobody is signed in.", columns: "USER, KIND kind, BROWSER agent, FROM address, SINCE created_at, LAST SEEN last_seen_at, ENDS expires_at, ID id",
+		target: t, emptyText: "No active sessions.", columns: "USER, KIND kind, BROWSER agent, FROM address, SINCE created_at, LAST SEEN last_seen_at, ENDS expires_at, ID id",
 		computed: map[string]func(*api.PersonSession) string{
 			"USER": func(s *api.PersonSession) string { return cmp.Or(s.Email, s.UserName) },
 		},
 	}
-	return newCommandGroup("session", "Who of an organization is signed in", t, newSessionListCommand(n), newSessionEndCommand(t))
+	return newCommandGroup("session", "Manage the sessions of an organization's users", t, newSessionListCommand(n), newSessionEndCommand(t))
 }
 
 func newSessionListCommand(n resource[api.PersonSession]) *cobra.Command {
 	cmd := newListCommand(n, "list", api.Do.ListSessions, "List sessions")
-	user := cmd.Flags().String("user", "", "only this user's: id, user name or e-mail address")
+	user := cmd.Flags().String("user", "", "list only this user's sessions, by ID, user name or email address")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		query := make(url.Values)
 		if *user != "" {
@@ -47,24 +47,23 @@ func newSessionEndCommand(t *target) *cobra.Command {
 	var user string
 	var all bool
 	cmd := &cobra.Command{
-		Use: "end ORGANIZATION [SESSION-ID|NAME|EMAIL]", Short: "End a session, all of a user, or everybody's", Args: ValidateArgs(cobra.RangeArgs(1, 2)),
-		Long: "Ends a session, by its id or, of somebody who has no other one, by user name or e-mail address; all of a user; or\n" +
-			"everybody's.",
+		Use: "end ORGANIZATION [SESSION-ID|NAME|EMAIL]", Short: "End one session, all sessions of a user, or all sessions in the organization", Args: ValidateArgs(cobra.RangeArgs(1, 2)),
+		Long: "Ends one session, specified by its ID or, if the user has only one session, by user name or email address.\nWith --user, ends all sessions of that user. With --all, ends all sessions in the organization.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch hasSession := len(args) == 2; {
 			case hasSession && user == "" && !all:
 				return t.endSession(cmd, args[0], args[1])
 			case user != "" && !hasSession && !all:
-				return t.sendAndReport(cmd, api.Do.EndUserSessions.Spec, []string{args[0], user}, nil, "All sessions of user %s have ended.", user)
+				return t.sendAndReport(cmd, api.Do.EndUserSessions.Spec, []string{args[0], user}, nil, "Ended all sessions of user %s.", user)
 			case all && !hasSession && user == "":
-				return t.sendAndReport(cmd, api.Do.EndAllSessions.Spec, args, nil, "Everybody of %s is signed out.", args[0])
+				return t.sendAndReport(cmd, api.Do.EndAllSessions.Spec, args, nil, "Signed out all users of %s.", args[0])
 			default:
-				return Usagef("name a session, or say --user ID or --all")
+				return Usagef("specify exactly one of a session, --user ID or --all")
 			}
 		},
 	}
-	cmd.Flags().StringVar(&user, "user", "", "end all sessions of this user: id, user name or e-mail address")
-	cmd.Flags().BoolVar(&all, "all", false, "sign everybody of the organization out")
+	cmd.Flags().StringVar(&user, "user", "", "end all sessions of this user, by ID, user name or email address")
+	cmd.Flags().BoolVar(&all, "all", false, "sign out all users of the organization")
 	return cmd
 }
 
@@ -82,7 +81,7 @@ func (t *target) endSession(cmd *cobra.Command, organization, name string) error
 			return lookupErr
 		}
 		if len(sessions) == 0 {
-			return fmt.Errorf("there is no session %q, and nobody with this name or address is signed in", name)
+			return fmt.Errorf("session %q not found, and no user with that name or email address is signed in", name)
 		}
 		id, matchErr := requireSingleMatch(sessions, name, func(s api.PersonSession) (string, string) {
 			return s.ID, orDash(s.Agent) + " from " + orDash(s.Address)
@@ -121,12 +120,12 @@ func newLinkCommand() *cobra.Command {
 	n := resource[api.Link]{
 		target: t, columns: "USER user_name, SUBJECT subject, ISSUER issuer, SINCE created_at, USER ID user, ID id", emptyText: "No links.",
 	}
-	return newCommandGroup("link", "Which identity at the provider is which user", t, newLinkListCommand(n), newLinkDeleteCommand(t))
+	return newCommandGroup("link", "Manage the links between users and their accounts at identity providers", t, newLinkListCommand(n), newLinkDeleteCommand(t))
 }
 
 func newLinkListCommand(n resource[api.Link]) *cobra.Command {
 	cmd := newListCommand(n, "list", api.Do.ListLinks, "List links")
-	user, listAllLinks := cmd.Flags().String("user", "", "only this user's: id, user name or e-mail address"), cmd.RunE
+	user, listAllLinks := cmd.Flags().String("user", "", "list only this user's sessions, by ID, user name or email address"), cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *user == "" {
 			return listAllLinks(cmd, args)
@@ -142,9 +141,9 @@ func newLinkDeleteCommand(t *target) *cobra.Command {
 		Args: ValidateArgs(cobra.RangeArgs(2, 3)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 2 {
-				return t.sendAndReport(cmd, api.Do.DeleteLinks.Spec, args, nil, "User %s has no links: their next sign-in is judged like the first.", args[1])
+				return t.sendAndReport(cmd, api.Do.DeleteLinks.Spec, args, nil, "User %s no longer has any links. Their next sign-in is treated as a first sign-in.", args[1])
 			}
-			return t.sendAndReport(cmd, api.Do.DeleteLink.Spec, args, nil, "Link %s is gone.", args[2])
+			return t.sendAndReport(cmd, api.Do.DeleteLink.Spec, args, nil, "Deleted link %s.", args[2])
 		},
 	}
 }

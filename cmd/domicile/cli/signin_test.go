@@ -28,7 +28,7 @@ func TestConnectionRequest(t *testing.T) {
 	s.runJSON(&created, "request", "create", "acme", "--issuer", issuer.URL, "--client-id", "domicile", "--client-secret-file", secret,
 		"--secret-expires-in", "8760h", "--domain", "corp.example", "--break-glass", "it@corp.example", "--max-age", "1h", "--acr", "phr")
 	if created.State != "draft" || created.ClientSecret != "given" || created.MaxAge != 3600 || created.SecretExpires == nil || created.Discovery == nil {
-		t.Fatalf("made %+v", created)
+		t.Fatalf("created %+v", created)
 	}
 	out := collapseSpaces(s.run("request", "edit", "acme", created.ID, "--scope", "groups", "--phone-may-change"))
 	for _, row := range []string{"scopes openid profile email groups", "acr values phr", "client secret given",
@@ -56,7 +56,7 @@ func TestConnectionRequest(t *testing.T) {
 	s.runJSON(&next, "request", "create", "acme", "--connection", created.Connection, "--just-in-time", "--break-glass", "it@corp.example,ops@corp.example")
 	if next.Connection != created.Connection || next.ClientSecret != "kept" || next.MaxAge != 3600 || len(next.Scopes) != 1 || !next.Phone.MayChange ||
 		len(next.Domains) != 1 || len(next.Changes) != 3 || next.Changes[0].Field != "just_in_time" || next.Changes[2].Field != "break_glass" {
-		t.Fatalf("made %+v", next)
+		t.Fatalf("created %+v", next)
 	}
 	s.expectError(1, "(--client-secret-file, or --auth-method private_key_jwt)", "request", "edit", "acme", next.ID, "--client-id", "another")
 	s.runJSON(&next, "request", "edit", "acme", next.ID, "--client-id", "another", "--client-secret-file", secret, "--shared-redirect")
@@ -106,7 +106,7 @@ func TestDomain(t *testing.T) {
 	var created api.Domain
 	s.runJSON(&created, "domain", "claim", "acme", "corp.example")
 	if created.Record == nil || created.Record.Name != "_domicile-challenge.corp.example" || created.State != "pending" {
-		t.Fatalf("made %+v", created)
+		t.Fatalf("created %+v", created)
 	}
 	if out := collapseSpaces(s.run("domain", "get", "acme", "corp.example")); !strings.Contains(out, "record value "+created.Record.Value) {
 		t.Fatalf("got\n%s", out)
@@ -126,7 +126,7 @@ func TestDomain(t *testing.T) {
 	}
 	for name, want := range map[string]string{"ada@Corp.example": "name corp.example known yes", "other.example": "name other.example known no"} {
 		if out := strings.Join(strings.Fields(s.run("domain", "lookup", name)), " "); !strings.HasPrefix(out, want) {
-			t.Errorf("%s is looked up as %s", name, out)
+			t.Errorf("lookup of %s printed %s", name, out)
 		}
 	}
 	s.dns.SetMode(dnstest.Refusing)
@@ -183,7 +183,7 @@ func TestSignInLog(t *testing.T) {
 		t.Fatalf("rows %+v", rows)
 	}
 	if out := s.run("sign-in", "list", "acme", "--user", "nobody"); out != "Nothing.\n" {
-		t.Fatalf("of nobody %q", out)
+		t.Fatalf("sign-ins of an unknown user: %q", out)
 	}
 	s.expectError(2, "--limit", "sign-in", "list", "acme", "--limit", "-1")
 	s.expectError(2, "no command", "sign-in", "lost")

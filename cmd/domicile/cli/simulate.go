@@ -40,14 +40,16 @@ func newSimulateCommand() *cobra.Command {
 	}
 	cmd := &cobra.Command{
 		Use:   "simulate DIALECT --base URL --token-file FILE",
-		Short: "Provision a made-up directory as a chosen identity provider would, and verify what came of it",
-		Long: `Simulate is a SCIM client that speaks as the chosen identity provider does: it tests the connection, provisions a
-made-up directory, changes it cycle by cycle (new people, new names, suspensions, deletions, teams that come, go and change),
-tries again as that provider does, then reads everything back and compares. It touches only what it made itself.
+		Short: "Provision a test directory the way a given identity provider does, and verify the result",
+		Long: `Runs a SCIM client that behaves like the chosen identity provider. It tests the connection, provisions a generated
+test directory, and changes the directory in cycles: it adds, renames, suspends and deletes users, and adds, changes
+and deletes groups. It retries requests the way that identity provider does. Finally, it reads everything back and
+compares the result. It only modifies resources that it created.
 
-Dialects: ` + strings.Join(names, ", ") + `. With --list it tells what each is known for.
+Dialects: ` + strings.Join(names, ", ") + `. Use --list to see the characteristics of each.
 
-The exit status is 0 when the server's directory equals the made-up one, 1 when it does not, 2 for a wrong command line.`,
+The exit status is 0 if the server's directory matches the test directory, 1 if it does not, and 2 for an invalid
+command line.`,
 		Example: `  domicile simulate okta --base https://us.example.com/scim/v2/ORG --token-file token
   domicile simulate entra --base https://us.example.com/scim/v2/ORG --token-file token --users 10000 --groups 500 --clean-up`,
 		Args:              ValidateArgs(cobra.MaximumNArgs(1)),
@@ -60,19 +62,19 @@ The exit status is 0 when the server's directory equals the made-up one, 1 when 
 
 func (f *simulateFlags) addFlags(cmd *cobra.Command) {
 	flags := cmd.Flags()
-	flags.StringVar(&f.base, "base", "", "SCIM base `URL`, as one pastes it into the identity provider")
-	flags.StringVar(&f.token, "token", "", "bearer token; other users of this machine can see it, so better use --token-file")
-	flags.StringVar(&f.tokenFile, "token-file", "", "`file` with the bearer token, - for standard input")
-	flags.IntVar(&f.users, "users", 100, "people in the initial cycle")
-	flags.IntVar(&f.groups, "groups", 10, "groups in the initial cycle")
-	flags.IntVar(&f.cycles, "cycles", 2, "incremental cycles after it")
-	flags.Uint64Var(&f.seed, "seed", 1, "the same seed makes the same directory and the same changes")
-	flags.IntVar(&f.concurrency, "concurrency", 0, "requests under way (what suits the provider when not given)")
-	flags.Float64Var(&f.rate, "rate", 0, "requests a second at most (as fast as the concurrency allows when not given)")
-	flags.BoolVar(&f.keep, "keep", false, "leave the made-up directory there (this is what happens without --clean-up, too)")
-	flags.BoolVar(&f.cleanUp, "clean-up", false, "delete the made-up directory at the end")
-	flags.BoolVar(&f.list, "list", false, "tell what dialects there are and what each is known for")
-	flags.BoolVarP(&f.verbose, "verbose", "v", false, "tell of each phase, even when not on a terminal")
+	flags.StringVar(&f.base, "base", "", "SCIM base `URL`, as you would enter it in the identity provider")
+	flags.StringVar(&f.token, "token", "", "bearer token; prefer --token-file, because other users of this machine can see command lines")
+	flags.StringVar(&f.tokenFile, "token-file", "", "`file` that contains the bearer token, or - for standard input")
+	flags.IntVar(&f.users, "users", 100, "number of users in the initial cycle")
+	flags.IntVar(&f.groups, "groups", 10, "number of groups in the initial cycle")
+	flags.IntVar(&f.cycles, "cycles", 2, "number of incremental cycles after the initial one")
+	flags.Uint64Var(&f.seed, "seed", 1, "random seed; the same seed produces the same directory and the same changes")
+	flags.IntVar(&f.concurrency, "concurrency", 0, "number of concurrent requests (default: depends on the identity provider)")
+	flags.Float64Var(&f.rate, "rate", 0, "maximum number of requests per second (default: no limit)")
+	flags.BoolVar(&f.keep, "keep", false, "keep the test directory at the end (the default unless --clean-up is set)")
+	flags.BoolVar(&f.cleanUp, "clean-up", false, "delete the test directory at the end")
+	flags.BoolVar(&f.list, "list", false, "list the available dialects and their characteristics")
+	flags.BoolVarP(&f.verbose, "verbose", "v", false, "print the progress of each phase, even when not on a terminal")
 	f.output.AddFlag(cmd)
 }
 
@@ -100,7 +102,7 @@ func (f *simulateFlags) run(cmd *cobra.Command, args []string) error {
 		return err
 	}
 	if !report.Equal {
-		return errors.New("the directory is not what " + config.Dialect.Title + " believes it to be")
+		return errors.New("the server's directory does not match what " + config.Dialect.Title + " provisioned")
 	}
 	return nil
 }
@@ -108,23 +110,23 @@ func (f *simulateFlags) run(cmd *cobra.Command, args []string) error {
 // buildConfig validates the flags and arguments before any request is sent, and returns the simulator's configuration.
 func (f *simulateFlags) buildConfig(stdin io.Reader, args []string) (simulate.Config, error) {
 	if len(args) == 0 {
-		return simulate.Config{}, Usagef("say which identity provider; domicile simulate --list tells which there are")
+		return simulate.Config{}, Usagef("specify a dialect; run domicile simulate --list to see the available ones")
 	}
 	dialect, ok := simulate.FindDialect(args[0])
 	if !ok {
-		return simulate.Config{}, Usagef("there is no dialect %q; domicile simulate --list tells which there are", args[0])
+		return simulate.Config{}, Usagef("unknown dialect %q; run domicile simulate --list to see the available ones", args[0])
 	}
 	if f.base == "" || f.token == "" && f.tokenFile == "" {
-		return simulate.Config{}, Usagef("--base and one of --token-file and --token are required")
+		return simulate.Config{}, Usagef("--base and either --token-file or --token are required")
 	}
 	if u, err := url.Parse(f.base); err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http" {
-		return simulate.Config{}, Usagef("--base must look like https://us.example.com/scim/v2/ORG")
+		return simulate.Config{}, Usagef("--base must be a URL such as https://us.example.com/scim/v2/ORG")
 	}
 	if f.users < 1 || f.groups < 0 || f.cycles < 0 || f.concurrency < 0 || f.rate < 0 {
-		return simulate.Config{}, Usagef("--users must be at least 1, and no number may be below 0")
+		return simulate.Config{}, Usagef("--users must be at least 1, and --groups, --cycles, --concurrency and --rate must not be negative")
 	}
 	if f.keep && f.cleanUp || f.token != "" && f.tokenFile != "" {
-		return simulate.Config{}, Usagef("--keep and --clean-up exclude each other, and so do --token and --token-file")
+		return simulate.Config{}, Usagef("--keep cannot be combined with --clean-up, and --token cannot be combined with --token-file")
 	}
 	token := seal.NewSecret(f.token)
 	if f.tokenFile != "" {
@@ -182,7 +184,7 @@ func reportTable(r *simulate.Report) table {
 	for _, c := range r.Counts {
 		status := strconv.Itoa(c.Status)
 		if c.Status == 0 {
-			status = "no answer"
+			status = "no response"
 		}
 		countsByMethod[c.Method] = append(countsByMethod[c.Method], fmt.Sprintf("%d × %s", c.Count, status))
 	}
@@ -190,7 +192,7 @@ func reportTable(r *simulate.Report) table {
 	s := table{rows: [][]string{
 		{"dialect", r.Dialect},
 		{"directory", fmt.Sprintf("%d users, %d groups, %d memberships after %d cycles (seed %d)", r.Users, r.Groups, r.Memberships, r.Cycles, r.Seed)},
-		{"requests", fmt.Sprintf("%d in %s, %.0f/s, %d tried again", r.Requests, formatShortDuration(r.Duration), r.RequestsPerSecond, r.Retries)},
+		{"requests", fmt.Sprintf("%d in %s, %.0f/s, %d retries", r.Requests, formatShortDuration(r.Duration), r.RequestsPerSecond, r.Retries)},
 		{"latency", fmt.Sprintf("p50 %s, p99 %s, max %s", formatShortDuration(l.P50), formatShortDuration(l.P99), formatShortDuration(l.Max))},
 	}}
 	for _, method := range slices.Sorted(maps.Keys(countsByMethod)) {
@@ -217,21 +219,21 @@ func (f *simulateFlags) printVerdict(w io.Writer, r *simulate.Report) error {
 	var lines []string
 	for i, d := range r.Differences {
 		if i == maxPrintedDifferences {
-			lines = append(lines, fmt.Sprintf("… and %d more; -o json has them all", len(r.Differences)-i))
+			lines = append(lines, fmt.Sprintf("… and %d more; use -o json to list them all", len(r.Differences)-i))
 			break
 		}
 		lines = append(lines, fmt.Sprintf("%s: %s %s", strings.ToUpper(d.Kind), d.Object, d.Detail))
 	}
 	if r.Equal {
-		lines = append(lines, "EQUAL: every user, group and membership is there once, as it was written.")
+		lines = append(lines, "EQUAL: every user, group and membership exists exactly once and matches what was written.")
 	} else {
 		lines = append(lines, fmt.Sprintf("NOT EQUAL: %d differences.", len(r.Differences)))
 	}
 	switch {
 	case r.CleanedUp:
-		lines = append(lines, "The made-up directory is deleted again.")
+		lines = append(lines, "The test directory has been deleted.")
 	default:
-		lines = append(lines, "The made-up directory is still there; the same command with --clean-up deletes it.")
+		lines = append(lines, "The test directory still exists; run the same command with --clean-up to delete it.")
 	}
 	return f.output.printMessage(w, "\n"+strings.Join(lines, "\n"))
 }

@@ -53,18 +53,18 @@ func TestSimulate_usage(t *testing.T) {
 	}
 	targetFlags := []string{"--base", "http://127.0.0.1:1/scim/v2/x", "--token", "t"}
 	for name, line := range map[string][]string{
-		"nothing":         {"simulate"},
-		"no such dialect": append([]string{"simulate", "oktopus"}, targetFlags...),
-		"two dialects":    append([]string{"simulate", "okta", "entra"}, targetFlags...),
-		"no address":      {"simulate", "okta", "--token", "t"},
-		"no token":        {"simulate", "okta", "--base", "http://127.0.0.1:1/scim"},
-		"odd address":     {"simulate", "okta", "--base", "us.example.com", "--token", "t"},
-		"two tokens":      append([]string{"simulate", "okta", "--token-file", "-"}, targetFlags...),
-		"keep and not":    append([]string{"simulate", "okta", "--keep", "--clean-up"}, targetFlags...),
-		"nobody":          append([]string{"simulate", "okta", "--users", "0"}, targetFlags...),
-		"odd rate":        append([]string{"simulate", "okta", "--rate", "-1"}, targetFlags...),
-		"odd output":      append([]string{"simulate", "okta", "-o", "xml"}, targetFlags...),
-		"unknown flag":    append([]string{"simulate", "okta", "--people", "3"}, targetFlags...),
+		"no arguments":          {"simulate"},
+		"no such dialect":       append([]string{"simulate", "oktopus"}, targetFlags...),
+		"two dialects":          append([]string{"simulate", "okta", "entra"}, targetFlags...),
+		"no address":            {"simulate", "okta", "--token", "t"},
+		"no token":              {"simulate", "okta", "--base", "http://127.0.0.1:1/scim"},
+		"invalid address":       {"simulate", "okta", "--base", "us.example.com", "--token", "t"},
+		"two tokens":            append([]string{"simulate", "okta", "--token-file", "-"}, targetFlags...),
+		"keep and clean up":     append([]string{"simulate", "okta", "--keep", "--clean-up"}, targetFlags...),
+		"zero users":            append([]string{"simulate", "okta", "--users", "0"}, targetFlags...),
+		"negative rate":         append([]string{"simulate", "okta", "--rate", "-1"}, targetFlags...),
+		"unknown output format": append([]string{"simulate", "okta", "-o", "xml"}, targetFlags...),
+		"unknown flag":          append([]string{"simulate", "okta", "--people", "3"}, targetFlags...),
 	} {
 		if out, stderr, code := s.runRaw("", line...); code != 2 || stderr == "" {
 			t.Errorf("%s: exit %d %q\n%s", name, code, stderr, out)

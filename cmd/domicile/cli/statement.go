@@ -17,8 +17,8 @@ import (
 
 func newResidencyCommand() *cobra.Command {
 	t := new(target)
-	report := newDownloadCommand(t, "report", api.Do.SaveResidency.Spec, "Write a signed report of nodes, volumes, backups, keys, destinations and administrators")
-	verify := newVerifyCommand("Check the signature of a report, without a running region", func(cmd *cobra.Command, ca, file string) error {
+	report := newDownloadCommand(t, "report", api.Do.SaveResidency.Spec, "Write a signed report of the region's nodes, volumes, backups, keys, outbound destinations and administrators")
+	verify := newVerifyCommand("Verify the signature of a residency report; does not need a running region", func(cmd *cobra.Command, ca, file string) error {
 		s, err := readStatement(cmd, "--ca", ca, file)
 		if err != nil {
 			return err
@@ -28,18 +28,18 @@ func newResidencyCommand() *cobra.Command {
 		}
 		return t.PrintResult(cmd.OutOrStdout(), "%s", describeSignature(&s))
 	})
-	return newCommandGroup("residency", "Proof of where a region's data is", t, report, verify)
+	return newCommandGroup("residency", "Create and verify signed reports of where a region's data is stored", t, report, verify)
 }
 
 func newAuditExportCommand(t *target) *cobra.Command {
-	cmd := newDownloadCommand(t, "export", api.Do.ExportAudit.Spec, "Write a whole audit log with its hash chains, signed")
+	cmd := newDownloadCommand(t, "export", api.Do.ExportAudit.Spec, "Export a complete, signed audit log, including its hash chains")
 	cmd.Use, cmd.Args = "export [ORGANIZATION]", ValidateArgs(cobra.MaximumNArgs(1))
 	return cmd
 }
 
 func newAuditVerifyCommand(t *target) *cobra.Command {
 	var after, afterCA string
-	cmd := newVerifyCommand("Prove that an export is whole and unchanged, without a running region", func(cmd *cobra.Command, ca, file string) error {
+	cmd := newVerifyCommand("Verify that an audit log export is complete and unmodified; does not need a running region", func(cmd *cobra.Command, ca, file string) error {
 		s, log, err := readAuditLog(cmd, "--ca", ca, file)
 		if err != nil {
 			return err
@@ -50,7 +50,7 @@ func newAuditVerifyCommand(t *target) *cobra.Command {
 				return err
 			}
 			if earlierStatement.At.After(s.At) {
-				return Usagef("--after names the newer of the two exports")
+				return Usagef("--after must be the older of the two exports")
 			}
 			if err := log.VerifyContinuity(earlier, s.At); err != nil {
 				return fmt.Errorf("%s: %w", file, err)
@@ -62,8 +62,8 @@ func newAuditVerifyCommand(t *target) *cobra.Command {
 			{"rows pruned before them", fmt.Sprint(log.Pruned)}, {"values erased", fmt.Sprint(log.Erased)},
 		}})
 	})
-	cmd.Flags().StringVar(&after, "after", "", "an earlier export `file`: also prove that the log was not rewritten since")
-	cmd.Flags().StringVar(&afterCA, "after-ca", "", "the CA `file` of the earlier export, if the CA was replaced or the organization has moved since")
+	cmd.Flags().StringVar(&after, "after", "", "earlier export `file`; also verifies that the log has not been rewritten since then")
+	cmd.Flags().StringVar(&afterCA, "after-ca", "", "CA `file` for the earlier export, if the CA has been replaced or the organization has moved since then")
 	return cmd
 }
 
@@ -86,7 +86,7 @@ func newDownloadCommand(t *target, verb string, o api.Spec, short string) *cobra
 		})
 		return err
 	})
-	cmd.Flags().StringVar(&out, "out", "-", "`file` to write, - for standard output")
+	cmd.Flags().StringVar(&out, "out", "-", "output `file`, or - for standard output")
 	return cmd
 }
 
@@ -96,7 +96,7 @@ const maxStatementSize = 1 << 30
 // newVerifyCommand returns a command that verifies a signed file against a region's CA.
 func newVerifyCommand(short string, run func(cmd *cobra.Command, ca, file string) error) *cobra.Command {
 	cmd := &cobra.Command{Use: "verify FILE", Short: short, Args: ValidateArgs(cobra.ExactArgs(1))}
-	ca := cmd.Flags().String("ca", "ca.pem", "the region's CA `file`, which the operator gives you")
+	ca := cmd.Flags().String("ca", "ca.pem", "the region's CA `file`, available from the operator")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error { return run(cmd, *ca, args[0]) }
 	return cmd
 }
@@ -106,7 +106,7 @@ func newVerifyCommand(short string, run func(cmd *cobra.Command, ca, file string
 func readStatement(cmd *cobra.Command, caFlag, ca, file string) (s seal.Statement, err error) {
 	authorities, err := seal.LoadAuthorities(ca)
 	if err != nil {
-		return s, fmt.Errorf("read the CA: %w", err)
+		return s, fmt.Errorf("read the CA certificate: %w", err)
 	}
 	f, err := openFileOrStdin(file, cmd.InOrStdin())
 	if err != nil {
@@ -124,11 +124,11 @@ func readStatement(cmd *cobra.Command, caFlag, ca, file string) (s seal.Statemen
 	case err == nil:
 		return s, nil
 	case errors.Is(err, seal.ErrChanged):
-		return s, fmt.Errorf("%s: %w%s; get the original file, or a new one", file, err, describeFirstChange(seal.UnverifiedText(data)))
+		return s, fmt.Errorf("%s: %w%s; use the original file, or create a new one", file, err, describeFirstChange(seal.UnverifiedText(data)))
 	case errors.Is(err, seal.ErrUnknownAuthority):
-		return s, fmt.Errorf("%s: it was signed under a CA that is not in %s; if the CA was replaced since, pass the ca.pem of that time as %s", file, ca, caFlag)
+		return s, fmt.Errorf("%s: signed under a CA that is not in %s; if the CA has been replaced, pass the ca.pem from the time of signing with %s", file, ca, caFlag)
 	case errors.Is(err, seal.ErrRevoked):
-		return s, fmt.Errorf("%s: %w; if you have had the file since before the revocation, pass the ca.pem of that time as %s", file, err, caFlag)
+		return s, fmt.Errorf("%s: %w; if you received the file before the revocation, pass the ca.pem from that time with %s", file, err, caFlag)
 	}
 	return s, fmt.Errorf("%s: %w", file, err)
 }
@@ -142,7 +142,7 @@ func describeFirstChange(data []byte) string {
 	case err != nil:
 		return ": " + sanitize(err.Error())
 	}
-	return ": the hashes do not show where, so rows were removed at an end, rows without a hash were changed, or the hashes were replaced too"
+	return ": the hashes do not show where; rows were removed from the start or end, rows without a hash were changed, or the hashes were also replaced"
 }
 
 func readAuditLog(cmd *cobra.Command, caFlag, ca, file string) (seal.Statement, *auditfile.Log, error) {
@@ -158,5 +158,5 @@ func readAuditLog(cmd *cobra.Command, caFlag, ca, file string) (seal.Statement, 
 }
 
 func describeSignature(s *seal.Statement) string {
-	return fmt.Sprintf("Unchanged since node %s of region %s, cluster %s, signed it at %s.", s.By.Node, s.By.Region, s.By.Cluster, formatTimeWithSeconds(s.At))
+	return fmt.Sprintf("Unchanged since it was signed by node %s of region %s, cluster %s, at %s.", s.By.Node, s.By.Region, s.By.Cluster, formatTimeWithSeconds(s.At))
 }

@@ -14,7 +14,7 @@ import (
 func newSyncLogCommand() *cobra.Command {
 	t := new(target)
 	n := resource[api.SyncRow]{
-		target: t, emptyText: "Nothing.",
+		target: t, emptyText: "No entries.",
 		columns:   "AT at, METHOD method, RESOURCE resource, NAME name, OUTCOME outcome, WHAT, ID id",
 		firstRows: "id, at, principal, actor, client, method, resource, resource id, name, outcome, changes, courtesies",
 		computed: map[string]func(*api.SyncRow) string{
@@ -22,15 +22,15 @@ func newSyncLogCommand() *cobra.Command {
 		},
 	}
 	replay := resource[api.ScimRehearsal]{target: t, extraRows: dryRunRows}
-	return newCommandGroup("sync-log", "What an organization's identity provider did", t,
-		newLogListCommand(n, api.Do.ListSyncLog, "List the sync log, newest first"), newShowCommand(n, "get", api.Do.GetSyncRow, "Show one row with its document"),
-		newShowCommand(replay, "replay", api.Do.ReplaySyncRow, "Tell what a request of the log would do now; nothing is written"), newSyncLogTryCommand(replay))
+	return newCommandGroup("sync-log", "Inspect the SCIM requests from an organization's identity provider", t,
+		newLogListCommand(n, api.Do.ListSyncLog, "List the sync log, newest first"), newShowCommand(n, "get", api.Do.GetSyncRow, "Show a log entry, including its SCIM document"),
+		newShowCommand(replay, "replay", api.Do.ReplaySyncRow, "Show what a logged request would do now, without changing anything"), newSyncLogTryCommand(replay))
 }
 
 func newSyncLogTryCommand(n resource[api.ScimRehearsal]) *cobra.Command {
 	var file string
 	cmd := &cobra.Command{
-		Use: "try ORGANIZATION METHOD PATH", Short: "Tell what a SCIM request would do now; nothing is written",
+		Use: "try ORGANIZATION METHOD PATH", Short: "Show what a SCIM request would do now, without changing anything",
 		Args:    ValidateArgs(cobra.ExactArgs(3)),
 		Example: `domicile sync-log try acme PATCH /Users/8f6e… --body patch.json`,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -47,7 +47,7 @@ func newSyncLogTryCommand(n resource[api.ScimRehearsal]) *cobra.Command {
 			return n.show(cmd, api.Do.DryRunScim.Spec, args[:1], req)
 		},
 	}
-	cmd.Flags().StringVar(&file, "body", "", "file with the body, - for standard input")
+	cmd.Flags().StringVar(&file, "body", "", "file that contains the request body, or - for standard input")
 	return cmd
 }
 
@@ -56,7 +56,7 @@ func newSyncLogTryCommand(n resource[api.ScimRehearsal]) *cobra.Command {
 func dryRunRows(r *api.ScimRehearsal) [][]string {
 	var rows [][]string
 	for _, e := range r.Effects {
-		effect := "changes nothing"
+		effect := "no changes"
 		if e.Changed {
 			effect = fmt.Sprintf("attributes: %s; members added: %d, removed: %d", orDash(strings.Join(e.Attributes, ", ")), len(e.Added), len(e.Removed))
 		}

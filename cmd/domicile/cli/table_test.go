@@ -15,16 +15,16 @@ func TestDetailTable_formatsValues(t *testing.T) {
 		value any
 		want  string
 	}{
-		"nothing":             {api.Organization{}, "phone: stays as provisioned"},
-		"no seconds":          {api.Organization{}, "unused sessions: -"},
-		"seconds":             {api.Organization{OrganizationFields: api.OrganizationFields{SignIn: api.SignInPolicy{SessionIdle: 90}}}, "unused sessions: 1m30s"},
-		"never":               {api.ScimToken{}, "last used: never"},
-		"a time":              {api.ScimToken{LastUsed: &at}, "last used: 2026-05-04 03:02Z"},
-		"a time in a log":     {api.SyncRow{At: at}, "at: 2026-05-04T03:02:01Z"},
-		"an object":           {api.UserWithGroups{Deleted: &api.Deletion{At: at, Actor: "operator"}}, "deleted: 2026-05-04 03:02Z"},
-		"within an object":    {api.UserWithGroups{Deleted: &api.Deletion{At: at, Actor: "operator"}}, "erased: never"},
-		"no things":           {api.ConnectionRequest{}, "domain: -"},
-		"things with a truth": {api.ConnectionRequest{Domains: []api.ConnectionRequestDomain{{Name: "a.example", Belongs: true}}}, "domain: a.example, leads people here"},
+		"zero value":                     {api.Organization{}, "phone: stays as provisioned"},
+		"zero duration":                  {api.Organization{}, "unused sessions: -"},
+		"duration":                       {api.Organization{OrganizationFields: api.OrganizationFields{SignIn: api.SignInPolicy{SessionIdle: 90}}}, "unused sessions: 1m30s"},
+		"never":                          {api.ScimToken{}, "last used: never"},
+		"a time":                         {api.ScimToken{LastUsed: &at}, "last used: 2026-05-04 03:02Z"},
+		"a time in a log":                {api.SyncRow{At: at}, "at: 2026-05-04T03:02:01Z"},
+		"an object":                      {api.UserWithGroups{Deleted: &api.Deletion{At: at, Actor: "operator"}}, "deleted: 2026-05-04 03:02Z"},
+		"nested field":                   {api.UserWithGroups{Deleted: &api.Deletion{At: at, Actor: "operator"}}, "erased: never"},
+		"empty list":                     {api.ConnectionRequest{}, "domain: -"},
+		"list of objects with a boolean": {api.ConnectionRequest{Domains: []api.ConnectionRequestDomain{{Name: "a.example", Belongs: true}}}, "domain: a.example, leads people here"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var rows []string
@@ -37,7 +37,7 @@ func TestDetailTable_formatsValues(t *testing.T) {
 		})
 	}
 	if rows := detailTable(api.UserWithGroups{}).rows; slices.ContainsFunc(rows, func(row []string) bool { return row[0] == "deleted" }) {
-		t.Errorf("nobody was deleted: %q", rows)
+		t.Errorf("unexpected deleted row: %q", rows)
 	}
 }
 

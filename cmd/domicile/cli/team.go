@@ -20,17 +20,17 @@ func newTeamCommand() *cobra.Command {
 		target: t, columns: "NAME name, MEMBERS members, SOURCE source, SAME NAME same_name, ID id", emptyText: "No teams.", firstRows: "name, id",
 	}
 	members := resource[api.TeamMember]{
-		target: t, columns: "USER user_name, NAME display_name, ROLE role, WHY, ID id", emptyText: "Nobody is in this team.",
+		target: t, columns: "USER user_name, NAME display_name, ROLE role, WHY, ID id", emptyText: "This team has no members.",
 		computed: map[string]func(*api.TeamMember) string{"WHY": func(m *api.TeamMember) string { return strings.Join(formatReasons(m.Why), "; ") }},
 	}
-	add := newShowCommand(accessResource(t), "add", do.PutTeamMember, "Put somebody in a team by hand, or give them another role in it")
+	add := newShowCommand(accessResource(t), "add", do.PutTeamMember, "Manually add a user to a team, or change their role in it")
 	add.Example = "domicile team add acme Payments ada@acme.example --role administrator --expires 30d"
-	return newCommandGroup("team", "Teams of an organization, and who is in them", t,
+	return newCommandGroup("team", "Manage an organization's teams and their members", t,
 		newListCommand(n, "list", do.ListTeams, "List an organization's teams"),
 		newShowCommand(n, "create", do.CreateTeam, "", "domicile team create acme --name Payments"),
 		newShowCommand(n, "get", do.GetTeam, "Show a team"),
 		newShowCommand(n, "update", do.UpdateTeam, "", "domicile team update acme Payments --name Billing"),
-		newActionCommand(t, "delete", do.DeleteTeam, "", "Team %s is deleted."),
+		newActionCommand(t, "delete", do.DeleteTeam, "", "Deleted team %s."),
 		newListCommand(members, "members", do.ListTeamMembers, ""), add, newTeamRemoveCommand(t), newSetReferenceCommand(t, "team", "Payments"))
 }
 
@@ -46,7 +46,7 @@ func resolveTeam(ctx context.Context, c *client, path, name string) (string, err
 	}
 	found := slices.DeleteFunc(all, func(t api.Team) bool { return !equalNames(t.Name, name) })
 	if len(found) == 0 {
-		return "", fmt.Errorf("there is no team %q", name)
+		return "", fmt.Errorf("team %q not found", name)
 	}
 	return requireSingleMatch(found, name, func(t api.Team) (id, label string) { return t.ID, t.Source })
 }
@@ -60,7 +60,7 @@ func equalNames(a, b string) bool {
 
 func newTeamRemoveCommand(t *target) *cobra.Command {
 	o := api.Do.RemoveTeamMember.Spec
-	return newOperationCommand("remove", o, "Take back what somebody was given in a team by hand", func(cmd *cobra.Command, args []string, _ any) error {
-		return t.sendAndReport(cmd, o, args, nil, "%s has no place by hand in %s any more.", args[2], args[1])
+	return newOperationCommand("remove", o, "Remove a user's manually assigned membership in a team", func(cmd *cobra.Command, args []string, _ any) error {
+		return t.sendAndReport(cmd, o, args, nil, "%s no longer has a manually assigned membership in team %s.", args[2], args[1])
 	})
 }

@@ -44,14 +44,14 @@ func TestFlags_normalizeTextInput(t *testing.T) {
 				choices++
 				word := value.allowed[len(value.allowed)-1]
 				if _ = f.Value.Set(" " + strings.ToUpper(word) + " "); f.Value.String() != word {
-					t.Errorf("%s --%s: %s in capital letters is %q", command, f.Name, word, value)
+					t.Errorf("%s --%s: %s in upper case was parsed as %q", command, f.Name, word, value)
 				}
 				return
 			}
 			flags++
 			spellings := texttest.Spellings[value.kindName]
 			if len(spellings) == 0 {
-				t.Errorf("%s --%s names no kind of text", command, f.Name)
+				t.Errorf("%s --%s has no known text kind", command, f.Name)
 			}
 			for input, want := range spellings {
 				if want == texttest.Rejected || !value.isList && strings.Contains(want, " | ") {
@@ -65,7 +65,7 @@ func TestFlags_normalizeTextInput(t *testing.T) {
 		}
 	})
 	if flags < 60 || choices < 15 || times < 10 {
-		t.Errorf("only %d texts, %d choices and %d times were found", flags, choices, times)
+		t.Errorf("found only %d text flags, %d enum flags and %d time flags", flags, choices, times)
 	}
 }
 
@@ -75,7 +75,7 @@ func TestArguments_normalizePastedText(t *testing.T) {
 	s.run("org", "create", "rep", "--name", "Rep", "--domain", "https://Rep.example/, @bücher.example", "--root-email", "Root <root@rep.example>")
 	var org api.Organization
 	if s.runJSON(&org, "org", "get", " Rep "); strings.Join(org.Domains, " ") != "rep.example xn--bcher-kva.example" || org.Root.Email != "root@rep.example" {
-		t.Errorf("made %+v", org)
+		t.Errorf("created %+v", org)
 	}
 	s.run("user", "invite", "rep", "kim@bücher.example", "--name", "Kim\u00a0Lee")
 	for _, name := range []string{"kim@bücher.example", "KIM@Bücher.example", "Kim <kim@xn--bcher-kva.example>", ` "kim@xn--bcher-kva.example" `} {
@@ -111,10 +111,10 @@ func TestKey_needsOrganizationsReadToUseSlug(t *testing.T) {
 	for name, key := range map[string]api.CreatedKey{"the region's": region, "acme's": own} {
 		file := writeFile(t, "key", string(key.Secret)+"\n")
 		if _, stderr, code := s.runRaw("", "user", "list", "acme", "--url", s.url, "--token-file", file); code != 1 || !strings.Contains(stderr, "organizations:read") {
-			t.Errorf("%s key, by the short name: exit %d: %s", name, code, stderr)
+			t.Errorf("%s key, by slug: exit %d: %s", name, code, stderr)
 		}
 		if _, stderr, code := s.runRaw("", "user", "list", org.ID, "--url", s.url, "--token-file", file); code != 0 {
-			t.Errorf("%s key, by the id: exit %d: %s", name, code, stderr)
+			t.Errorf("%s key, by ID: exit %d: %s", name, code, stderr)
 		}
 	}
 }

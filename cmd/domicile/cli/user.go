@@ -19,16 +19,16 @@ func newUserCommand() *cobra.Command {
 	deleted := resource[api.UserWithGroups]{
 		target: t, columns: "USER NAME user_name, SOURCE source, DELETED deleted.at, BY deleted.actor, ERASED deleted.expires_at, ID id", emptyText: "No deleted users.",
 	}
-	return newCommandGroup("user", "Users of an organization", t,
+	return newCommandGroup("user", "Manage the users of an organization", t,
 		newListCommand(n, "list", do.ListUsers, ""),
-		newShowCommand(n, "get", do.GetUser, "Show a user, also a deleted one"),
+		newShowCommand(n, "get", do.GetUser, "Show a user, even a deleted one"),
 		newUserInviteCommand(n),
 		newShowCommand(n, "update", do.UpdateUser, "", "domicile user update acme ann@acme.example --name 'Ann Lee' --email ann.lee@acme.example"),
 		newShowCommand(n, "reinvite", do.SendInvitation, ""),
-		newActionCommand(t, "delete", do.DeleteUser, "", "User %s is deleted."),
+		newActionCommand(t, "delete", do.DeleteUser, "", "Deleted user %s."),
 		newUserConvertCommand(t), newUserRenameCommand(t),
-		newListCommand(deleted, "deleted", do.ListDeletedUsers, "List the deleted users that may be restored"),
-		newShowCommand(n, "restore", do.RestoreUser, ""), newActionCommand(t, "erase", do.EraseUser, "", "User %s is erased."),
+		newListCommand(deleted, "deleted", do.ListDeletedUsers, "List deleted users that can still be restored"),
+		newShowCommand(n, "restore", do.RestoreUser, ""), newActionCommand(t, "erase", do.EraseUser, "", "Erased user %s."),
 		newGiveRoleCommand(t), newTakeRoleCommand(t), newUserExportCommand(t), newUserAttributesCommand(t), newSetReferenceCommand(t, "user", "ada@acme.example"))
 }
 
@@ -46,11 +46,11 @@ const userPlaceholder = "ID|NAME|EMAIL"
 
 func newUserInviteCommand(n resource[api.UserWithGroups]) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "invite ORGANIZATION EMAIL", Short: "Make a user by hand, whom the IdP does not see", Args: ValidateArgs(cobra.ExactArgs(2)),
+		Use: "invite ORGANIZATION EMAIL", Short: "Invite a user who is not managed by the identity provider", Args: ValidateArgs(cobra.ExactArgs(2)),
 		Example: "domicile user invite acme ada@acme.example --team Payments --team-role administrator --expires 14d",
 	}
 	fields := addFieldFlags(cmd, reflect.TypeFor[api.NewUser]())
-	teams := cmd.Flags().StringArray("team", nil, "id or name of a team to be in; may be repeated")
+	teams := cmd.Flags().StringArray("team", nil, "ID or name of a team to add the user to (repeatable)")
 	teamRole := cmd.Flags().String("team-role", "member", "role in these teams: member or administrator")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		body, err := fields.body(cmd)
@@ -58,7 +58,7 @@ func newUserInviteCommand(n resource[api.UserWithGroups]) *cobra.Command {
 			return err
 		}
 		if cmd.Flags().Changed("team-role") && len(*teams) == 0 {
-			return Usagef("--team-role needs a --team")
+			return Usagef("--team-role requires --team")
 		}
 		body["email"] = args[1]
 		invited := make([]api.InvitedTeam, len(*teams))
@@ -76,7 +76,7 @@ func newUserInviteCommand(n resource[api.UserWithGroups]) *cobra.Command {
 func newUserConvertCommand(t *target) *cobra.Command {
 	var to string
 	cmd := &cobra.Command{
-		Use: "convert ORGANIZATION ID|NAME|EMAIL… --to scim|invited", Short: "Hand users over to the IdP, or take them from it",
+		Use: "convert ORGANIZATION ID|NAME|EMAIL… --to scim|invited", Short: "Convert invited users to users managed by the identity provider, or the reverse",
 		Args: ValidateArgs(cobra.MinimumNArgs(2)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if to != "scim" && to != "invited" {
@@ -90,27 +90,27 @@ func newUserConvertCommand(t *target) *cobra.Command {
 			return n.show(cmd, api.Do.ConvertUsers.Spec, args[:1], api.UserConversion{IDs: ids, To: to})
 		},
 	}
-	cmd.Flags().StringVar(&to, "to", "", "scim or invited (required)")
+	cmd.Flags().StringVar(&to, "to", "", "user type to convert to: scim or invited (required)")
 	return cmd
 }
 
 func newUserRenameCommand(t *target) *cobra.Command {
 	var dryRun bool
 	cmd := &cobra.Command{
-		Use: "rename ORGANIZATION", Short: "Change every user name to the primary e-mail address, all or none",
+		Use: "rename ORGANIZATION", Short: "Change every user name to the user's primary email address in one atomic step",
 		Args: ValidateArgs(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			n := resource[api.UserRenamingResult]{target: t, table: renameTable}
 			return n.show(cmd, api.Do.RenameUsers.Spec, args, api.UserRenaming{DryRun: dryRun})
 		},
 	}
-	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "tell what it would do, and what collides")
+	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "show the planned renames and any conflicts, without changing anything")
 	return cmd
 }
 
 // renameTable returns a table of the planned or completed renames, and of any conflicts.
 func renameTable(r *api.UserRenamingResult) table {
-	t := table{headers: []string{"USER", "FROM", "TO", "COLLIDES WITH"}, emptyText: "Every user has the address as name already."}
+	t := table{headers: []string{"USER", "FROM", "TO", "COLLIDES WITH"}, emptyText: "Every user name already matches the user's primary email address."}
 	for _, step := range r.Renames {
 		t.rows = append(t.rows, []string{step.ID, step.From, step.To, "-"})
 	}

@@ -63,7 +63,7 @@ func (b *balancer) handler(logger *slog.Logger) http.Handler {
 			w.Header().Set("Retry-After", "1")
 			w.Header().Set("Content-Type", "application/problem+json")
 			w.WriteHeader(http.StatusServiceUnavailable)
-			_, _ = io.WriteString(w, `{"title":"Service Unavailable","status":503,"detail":"no node could answer; try again"}`)
+			_, _ = io.WriteString(w, `{"title":"Service Unavailable","status":503,"detail":"no node is available; try again"}`)
 		},
 	}
 }

@@ -59,7 +59,7 @@ func sendControlRequest(ctx context.Context, dir, method, action, name, body str
 	}
 	resp, err := client.Do(request)
 	if err != nil {
-		return fmt.Errorf("no dev command runs on %s; name its directory with --data (%w)", dir, err)
+		return fmt.Errorf("no dev command is running in %s; specify its directory with --data (%w)", dir, err)
 	}
 	defer resp.Body.Close()
 	respBody, err := io.ReadAll(io.LimitReader(resp.Body, 4096))
@@ -77,7 +77,7 @@ func listenControl(dir string) (net.Listener, error) {
 	path := controlSocket(dir)
 	if conn, err := net.Dial("unix", path); err == nil {
 		_ = conn.Close()
-		return nil, fmt.Errorf("another dev command runs on %s", dir)
+		return nil, fmt.Errorf("another dev command is already running in %s", dir)
 	}
 	if err := os.Remove(path); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return nil, fmt.Errorf("remove the old control socket: %w", err)
@@ -97,7 +97,7 @@ func (in *installation) controlHandler() http.Handler {
 		action, ok := actions[r.PathValue("action")]
 		node := in.node(r.PathValue("node"))
 		if !ok || node == nil {
-			http.Error(w, "there is no such action or node", http.StatusNotFound)
+			http.Error(w, "unknown action or node", http.StatusNotFound)
 			return
 		}
 		if r.PathValue("action") == "restart" {

@@ -38,14 +38,14 @@ const portCount = 300
 // long for a socket.
 func (o *Options) Validate() error {
 	if o.BasePort < 1 || o.BasePort > 1<<16-portCount {
-		return fmt.Errorf("the first of %d ports must be 1 to %d, not %d", portCount, 1<<16-portCount, o.BasePort)
+		return fmt.Errorf("%d ports are needed, so the base port must be 1 to %d, not %d", portCount, 1<<16-portCount, o.BasePort)
 	}
 	dir, err := filepath.Abs(o.Dir)
 	if err != nil {
 		return err
 	}
 	if socket := controlSocket(dir); len(socket) > maxSocketPath {
-		return fmt.Errorf("the path of the control socket, %s, has %d bytes, and a socket's may have %d: choose a shorter directory",
+		return fmt.Errorf("the control socket path %s is %d bytes long, but the limit is %d; choose a shorter directory",
 			socket, len(socket), maxSocketPath)
 	}
 	return nil
@@ -80,7 +80,7 @@ func Run(ctx context.Context, o Options) (err error) {
 		}
 	}
 	if err := os.MkdirAll(o.Dir, 0o700); err != nil {
-		return fmt.Errorf("make %s: %w", o.Dir, err)
+		return fmt.Errorf("create directory %s: %w", o.Dir, err)
 	}
 	in := &installation{Options: o, layouts: regionLayouts(o.BasePort), failed: make(chan error, 1)}
 	defer func() { err = errors.Join(err, in.stop()) }()
@@ -114,14 +114,14 @@ func wipe(dir string) error {
 		return nil
 	}
 	if err != nil {
-		return fmt.Errorf("look into %s: %w", dir, err)
+		return fmt.Errorf("read %s: %w", dir, err)
 	}
 	if _, err := os.Stat(filepath.Join(dir, "us", "pki")); err != nil {
-		return fmt.Errorf("%s does not look like a dev installation; remove it by hand", dir)
+		return fmt.Errorf("%s does not look like a dev installation; remove it manually", dir)
 	}
 	if conn, err := net.Dial("unix", controlSocket(dir)); err == nil {
 		_ = conn.Close()
-		return fmt.Errorf("another dev command runs on %s", dir)
+		return fmt.Errorf("another dev command is already running in %s", dir)
 	}
 	return os.RemoveAll(dir)
 }
@@ -250,7 +250,7 @@ func (in *installation) node(name string) *region.Node {
 
 // onNodeExit reports on the terminal that a node has exited. The node is not restarted automatically.
 func (in *installation) onNodeExit(node *region.Node, err error) {
-	fmt.Fprintf(in.Out, "node %s ended (%v); bring it back with: domicile dev restart %s --data %s\n", node.Name, err, node.Name, in.Dir)
+	fmt.Fprintf(in.Out, "node %s exited (%v); restart it with: domicile dev restart %s --data %s\n", node.Name, err, node.Name, in.Dir)
 	in.fail(in.saveManifest())
 }
 

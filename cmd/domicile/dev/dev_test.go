@@ -14,13 +14,13 @@ func TestOptions_validate(t *testing.T) {
 		base int
 		want string // substring of the error; empty if no error is expected
 	}{
-		"usual":     {".dev", 7100, ""},
-		"last port": {".dev", 65236, ""},
-		"beyond":    {".dev", 65237, "must be 1 to 65236, not 65237"},
-		"far":       {".dev", 70000, "must be 1 to 65236"},
-		"none":      {".dev", 0, "must be 1 to"},
-		"negative":  {".dev", -7100, "must be 1 to"},
-		"long path": {"/" + strings.Repeat("x", maxSocketPath), 7100, "choose a shorter directory"},
+		"usual":        {".dev", 7100, ""},
+		"last port":    {".dev", 65236, ""},
+		"one too high": {".dev", 65237, "must be 1 to 65236, not 65237"},
+		"far too high": {".dev", 70000, "must be 1 to 65236"},
+		"zero":         {".dev", 0, "must be 1 to"},
+		"negative":     {".dev", -7100, "must be 1 to"},
+		"long path":    {"/" + strings.Repeat("x", maxSocketPath), 7100, "choose a shorter directory"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			o := Options{Dir: test.dir, BasePort: test.base}
@@ -50,10 +50,10 @@ func TestMaxSocketPath(t *testing.T) {
 func TestRun_validatesOptionsFirst(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "installation")
 	if err := Run(t.Context(), Options{Dir: dir, BasePort: 70000, Fresh: true}); err == nil {
-		t.Fatal("a port that there is not was taken")
+		t.Fatal("an invalid port was accepted")
 	}
 	if _, err := os.Stat(dir); !os.IsNotExist(err) {
-		t.Errorf("the directory was made: %v", err)
+		t.Errorf("the directory was created: %v", err)
 	}
 }
 

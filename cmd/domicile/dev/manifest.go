@@ -153,7 +153,7 @@ func (m *Manifest) print(w io.Writer, dir string) {
 		for _, n := range r.Nodes {
 			fmt.Fprintf(t, "  \tnode %s\t%s  ops %s  process %d\n", n.ID, n.URL, n.Ops, n.PID)
 		}
-		fmt.Fprintf(t, "  \tconsole\tfor the operator, once: %s\n", r.Console)
+		fmt.Fprintf(t, "  \tconsole\tfor the operator (single use): %s\n", r.Console)
 		for _, o := range r.Organizations {
 			fmt.Fprintf(t, "  \t\tfor the owner of %s: %s\n", o.Name, o.Console)
 		}
@@ -168,7 +168,7 @@ func (m *Manifest) print(w io.Writer, dir string) {
 		}
 		fmt.Fprintf(t, "%s  password %s%s\n", u.Email, u.Password, ownerSuffix[u.Owner])
 	}
-	fmt.Fprintf(t, "  Demo provider\t\t%s  spare client %s, secret in %s, people at %s\n",
+	fmt.Fprintf(t, "  Demo provider\t\t%s  spare client %s, secret in %s, accounts at %s\n",
 		m.IdP.Issuer, m.IdP.Spare.ClientID, m.IdP.Spare.SecretFile, m.IdP.Spare.Domain)
 	fmt.Fprintf(t, "  Mail\t\t%s\n", m.Mail.Inbox)
 	_ = t.Flush()
@@ -177,7 +177,7 @@ func (m *Manifest) print(w io.Writer, dir string) {
 	}
 	o := m.Regions[0].Organizations[0]
 	fmt.Fprintf(w, `
-  Provision somebody:
+  Provision a user:
 
     curl -s %s/Users \
       -H 'Authorization: Bearer %s' \

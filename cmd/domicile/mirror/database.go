@@ -32,13 +32,13 @@ var SchemaName = regexp.MustCompile(`^[a-z_][a-z0-9_]{0,62}$`)
 func NewDatabase(url seal.Secret, schema string) (*Database, error) {
 	const example = "postgres://USER:PASSWORD@HOST/DATABASE"
 	if scheme, _, _ := strings.Cut(url.Reveal(), "://"); scheme != "postgres" && scheme != "postgresql" {
-		return nil, errors.New("it must hold a URL such as " + example + ", and nothing else")
+		return nil, errors.New("the file must contain a URL such as " + example + ", and nothing else")
 	}
 	config, err := pgx.ParseConfig(url.Reveal())
 	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
-		return nil, fmt.Errorf("the URL names a file that cannot be read: %w", pathErr)
+		return nil, fmt.Errorf("cannot read a file that the URL refers to: %w", pathErr)
 	} else if err != nil {
-		return nil, errors.New("the URL is not like " + example + "?sslmode=verify-full: check its port and parameters, and percent-encode the password")
+		return nil, errors.New("the URL must have the form " + example + "?sslmode=verify-full: check its port and parameters, and percent-encode the password")
 	}
 	config.ConnectTimeout = cmp.Or(config.ConnectTimeout, 10*time.Second)
 	config.RuntimeParams["application_name"] = cmp.Or(config.RuntimeParams["application_name"], "domicile mirror")
@@ -68,7 +68,7 @@ func (d *Database) State(ctx context.Context) (s State, err error) {
 }
 
 // errConcurrentUpdate means that another mirror has changed the schema since its state was read.
-var errConcurrentUpdate = errors.New("another mirror was quicker")
+var errConcurrentUpdate = errors.New("another mirror updated the schema first")
 
 // update runs do in a transaction with exclusive access to the schema. It returns errConcurrentUpdate if the stored
 // state no longer matches from.
@@ -131,7 +131,7 @@ func (d *Database) connect(ctx context.Context) error {
 	d.conn = conn
 	if encoding := conn.PgConn().ParameterStatus("server_encoding"); encoding != "UTF8" {
 		d.Close()
-		return permanentErrorf("the database has the encoding %s, and people's names need UTF8", encoding)
+		return permanentErrorf("the database has the encoding %s, but UTF8 is required to store user names", encoding)
 	}
 	return nil
 }

@@ -86,7 +86,7 @@ func (m *Mirror) Run(ctx context.Context) error {
 			return fmt.Errorf("gave up after %s: %w", m.RetryTimeout, err)
 		}
 		wait := min(max(elapsed/2, minRetryDelay), maxRetryDelay)
-		m.Log.Warn("trying again", "in", wait.Round(minRetryDelay), "error", err)
+		m.Log.Warn("retrying", "in", wait.Round(minRetryDelay), "error", err)
 		m.Database.Close()
 		_ = pause.For(ctx, wait)
 	}
@@ -142,19 +142,19 @@ func (m *Mirror) step(ctx context.Context) (caughtUp bool, err error) {
 		return false, err
 	}
 	if m.state.Region != "" && !sameFeed(&m.state.EventSource, &m.source) {
-		return false, permanentErrorf("schema %s is a copy of %s, and this is %s: choose another --schema", m.Database.schema, Describe(&m.state.EventSource), Describe(&m.source))
+		return false, permanentErrorf("schema %s is a copy of %s, but this is %s; choose another --schema", m.Database.schema, Describe(&m.state.EventSource), Describe(&m.source))
 	}
 	switch same := slices.Equal(m.state.Attributes, m.source.Attributes); {
 	case m.source.Gone:
 		return false, m.clearTables(ctx)
 	case m.state.Position == "":
-		return false, m.loadSnapshot(ctx, "the schema has none")
+		return false, m.loadSnapshot(ctx, "the schema has no snapshot yet")
 	case m.state.version < len(migrations):
-		return false, m.loadSnapshot(ctx, "the schema is of an older release")
+		return false, m.loadSnapshot(ctx, "the schema was created by an older release")
 	case !same && m.syncedAttributes != nil && slices.Equal(m.syncedAttributes, m.source.Attributes): // otherwise two mirrors would keep replacing each other's snapshot
-		return false, permanentErrorf("a mirror whose key has other attributes has taken over schema %s", m.Database.schema)
+		return false, permanentErrorf("another mirror whose API key has different attributes has taken over schema %s", m.Database.schema)
 	case !same:
-		return false, m.loadSnapshot(ctx, "the key has other attributes")
+		return false, m.loadSnapshot(ctx, "the API key has different attributes")
 	case m.state.Position == m.missed:
 		return false, m.loadSnapshot(ctx, ErrMissed.Error())
 	}
@@ -226,7 +226,7 @@ func (m *Mirror) readEvents(ctx context.Context, wait time.Duration) (api.Events
 // the mirror.
 func (m *Mirror) clearTables(ctx context.Context) error {
 	if m.state.Region == "" {
-		return permanentErrorf("there is no organization %q in region %s", m.Of, m.source.Region)
+		return permanentErrorf("organization %q not found in region %s", m.Of, m.source.Region)
 	}
 	err := m.Database.update(ctx, &m.state, func(t *transaction) error {
 		s := staging{transaction: t}
@@ -239,7 +239,7 @@ func (m *Mirror) clearTables(ctx context.Context) error {
 	if m.source.MovedTo != "" {
 		outcome = "has moved to " + m.source.MovedTo
 	}
-	return permanentErrorf("organization %s %s; its rows are removed from schema %s", m.source.Organization, outcome, m.Database.schema)
+	return permanentErrorf("organization %s %s; its rows have been removed from schema %s", m.source.Organization, outcome, m.Database.schema)
 }
 
 func sameFeed(a, b *api.EventSource) bool {

@@ -29,7 +29,7 @@ func (m *Mirror) loadSnapshot(ctx context.Context, reason string) error {
 	})
 	if err == nil {
 		m.syncedAttributes, m.missed = sanitizeAll(m.source.Attributes), ""
-		m.Log.Info("the snapshot is in the tables", append(s.counts(), "took", time.Since(start).Round(time.Millisecond))...)
+		m.Log.Info("applied the snapshot", append(s.counts(), "took", time.Since(start).Round(time.Millisecond))...)
 	}
 	return err
 }
@@ -49,7 +49,7 @@ func (m *Mirror) download(ctx context.Context, s *staging) (position string, err
 		var event api.Event
 		idleTimer.Reset(snapshotIdleTimeout)
 		if err := lines.Decode(&event); err != nil {
-			return "", fmt.Errorf("the snapshot was cut off: %w", err)
+			return "", fmt.Errorf("the download of the snapshot was interrupted: %w", err)
 		}
 		if event.Type == "snapshot.end" {
 			m.Log.Info("comparing the snapshot with the tables", s.counts()...)

@@ -33,7 +33,7 @@ func newNodeWithSharedVolume(t *testing.T) *testNode {
 
 func TestCheck_onlyWarnsAboutBackupsAndMail(t *testing.T) {
 	// Outgoing connections to loopback are blocked outside dev mode, so no request may reach this server.
-	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("the check called a refused address") }))
+	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("the check called a blocked address") }))
 	defer server.Close()
 	replacer := strings.NewReplacer("SERVER", server.Listener.Addr().String())
 	const bucket = `backup: {to: "s3://backups", s3: {endpoint: "https://SERVER", access_key: a, secret_key_file: DIR/operator-token, allow_private: [127.0.0.0/8]}}`
@@ -57,7 +57,7 @@ func TestCheck_onlyWarnsAboutBackupsAndMail(t *testing.T) {
 func TestBackups_onTheDataVolumeWarnButWork(t *testing.T) {
 	p := newNodeWithSharedVolume(t)
 	if result, err := Check(t.Context(), p.configPath()); err != nil || !slices.Equal(result.Warnings, []string{backup.DataVolumeWarning}) {
-		t.Errorf("the check says %+v, %v", result, err)
+		t.Errorf("Check() = %+v, %v", result, err)
 	}
 	n, log := p.serve()
 	for deadline := time.Now().Add(time.Minute); ; time.Sleep(10 * time.Millisecond) {

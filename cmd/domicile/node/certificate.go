@@ -44,7 +44,7 @@ func (l *liveSettings) watchCertificate(ctx context.Context, logger *slog.Logger
 		l.reloadCertificate()
 		if problem := l.certificateProblem(time.Now()); problem != lastProblem {
 			if lastProblem = problem; problem != "" {
-				logger.Warn(problem + ": replace the files")
+				logger.Warn(problem + "; replace the certificate and key files")
 			}
 		}
 		select {
@@ -60,7 +60,7 @@ func (l *liveSettings) watchCertificate(ctx context.Context, logger *slog.Logger
 type certificateGauge struct{ *liveSettings }
 
 var certificateExpiry = prometheus.NewDesc("domicile_public_certificate_expiry_timestamp_seconds",
-	"When the certificate of the public listener expires.", nil, nil)
+	"Expiry time of the public listener's certificate, in seconds since the Unix epoch.", nil, nil)
 
 // Describe implements prometheus.Collector.
 func (certificateGauge) Describe(descriptions chan<- *prometheus.Desc) {

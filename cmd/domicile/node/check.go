@@ -58,7 +58,7 @@ func Check(ctx context.Context, file string) (CheckResult, error) {
 		{"listen", cfg.Listen}, {"ops_listen", cfg.OpsListen}, {"peer.listen", cfg.Peer.Listen},
 	} {
 		if err := checkCanListen(ctx, listener.address); err != nil {
-			errs = append(errs, fmt.Errorf("%s: this machine cannot listen on %s: %w", listener.key, listener.address, err))
+			errs = append(errs, fmt.Errorf("%s: cannot listen on %s: %w", listener.key, listener.address, err))
 		}
 	}
 	return CheckResult{identity, slices.Concat(n.warnings(time.Now()), export.Warnings, n.serviceWarnings(ctx))}, errors.Join(errs...)
@@ -90,8 +90,7 @@ func findBlockedNetworks(cfg config.Config, lists ...allowList) (problems []stri
 	for _, list := range lists {
 		for _, network := range list.networks {
 			if !egress.CanAllow(network) {
-				problems = append(problems, fmt.Sprintf("%s: %s opens nothing, because this node's own ports, link-local and other special-use addresses "+
-					"are never called: name the private address of the machine's network instead", list.key, network))
+				problems = append(problems, fmt.Sprintf("%s: %s has no effect, because loopback, link-local and other special-use addresses are always blocked; use the machine's private network address instead", list.key, network))
 			}
 		}
 	}
@@ -119,7 +118,7 @@ func checkWritable(directory string) error {
 	}
 	probe, err := os.CreateTemp(directory, ".check-*")
 	if err != nil {
-		return fmt.Errorf("user %d, who runs this, cannot write to %s: %w", os.Geteuid(), directory, errors.Unwrap(err))
+		return fmt.Errorf("the current user (UID %d) cannot write to %s: %w", os.Geteuid(), directory, errors.Unwrap(err))
 	}
 	return errors.Join(probe.Close(), os.Remove(probe.Name()))
 }
@@ -130,8 +129,7 @@ func checkCanJoin(cfg config.Config) error {
 	if peers := cfg.Peer; hasData(cfg) || peers.BootstrapExpect == 1 || len(peerAddresses(peers)) > 1 {
 		return nil
 	}
-	return fmt.Errorf("this node has no data, and peer.seeds names no other node to found or join a region with: "+
-		"name some, or set peer.bootstrap_expect to 1, not %d, for a region of this node alone", cfg.Peer.BootstrapExpect)
+	return fmt.Errorf("this node has no data, and peer.seeds lists no other node to create or join a region with; add seeds, or change peer.bootstrap_expect from %d to 1 for a single-node region", cfg.Peer.BootstrapExpect)
 }
 
 func hasData(cfg config.Config) bool {
@@ -158,14 +156,13 @@ func (n *node) warnings(now time.Time) []string {
 	// This is only a warning, because the node can still join. A region that has shrunk keeps its original
 	// bootstrap_expect.
 	if listed, wanted := len(peerAddresses(n.cfg.Peer)), n.cfg.Peer.BootstrapExpect; listed < wanted && !hasData(n.cfg) {
-		found = append(found, fmt.Sprintf("this node can join a region, but not begin a new one: peer.bootstrap_expect is %d, but "+
-			"peer.seeds and peer.advertise name %d nodes", wanted, listed))
+		found = append(found, fmt.Sprintf("this node can join a region but cannot create one: peer.bootstrap_expect is %d, but peer.seeds and peer.advertise list only %d nodes", wanted, listed))
 	}
 	region, _ := n.cfg.Directory()
 	if pair := n.keys.live.certificate.Load(); pair != nil {
 		for _, address := range []string{region.URL, region.LoginURL} {
 			if u, err := url.Parse(address); err == nil && pair.Leaf.VerifyHostname(u.Hostname()) != nil {
-				found = append(found, fmt.Sprintf("the public certificate is not for %s: browsers refuse it, unless a proxy with another one stands before this node", u.Hostname()))
+				found = append(found, fmt.Sprintf("the public certificate is not valid for %s; browsers will reject it unless a proxy with a different certificate is in front of this node", u.Hostname()))
 				break
 			}
 		}
@@ -205,9 +202,9 @@ func mailOAuthWarning(ctx context.Context, cfg config.Config) string {
 	}
 	switch err := egress.New(egressConfigForURL(cfg, egress.ToMail, address, oauth.AllowPrivate)).ValidateURL(ctx, oauth.TokenURL); {
 	case errors.Is(err, egress.ErrRefusedAddress):
-		return fmt.Sprintf("mail will fail: mail.oauth.token_url: %s: %v; a private network must be in mail.oauth.allow_private", address.Host, err)
+		return fmt.Sprintf("sending email will fail: mail.oauth.token_url: %s: %v; a private network must be in mail.oauth.allow_private", address.Host, err)
 	case err != nil:
-		return fmt.Sprintf("mail will fail: mail.oauth.token_url: %s: %v", address.Host, err)
+		return fmt.Sprintf("sending email will fail: mail.oauth.token_url: %s: %v", address.Host, err)
 	}
 	return ""
 }

@@ -96,19 +96,19 @@ func checkQuery(t *testing.T, source, query string, known map[string][]string) {
 		}
 		own, ok := known[name]
 		if !ok {
-			t.Errorf("%s: there is no metric %s", source, name)
+			t.Errorf("%s: unknown metric %s", source, name)
 		}
 		labels = append(labels, own...)
 	}
 	for _, use := range labelUse.FindAllStringSubmatch(query, -1) {
 		for _, label := range strings.Split(use[1]+use[2], ", ") {
 			if !slices.Contains(labels, label) {
-				t.Errorf("%s: there is no label %q in %s", source, label, query)
+				t.Errorf("%s: unknown label %q in %s", source, label, query)
 			}
 		}
 	}
 	if query == "" || strings.Count(query, "(") != strings.Count(query, ")") {
-		t.Errorf("%s: the query %q cannot be meant", source, query)
+		t.Errorf("%s: the query %q is empty or has unbalanced parentheses", source, query)
 	}
 }
 
@@ -117,7 +117,7 @@ func checkQuery(t *testing.T, source, query string, known map[string][]string) {
 func TestDeploy_prometheusAndGrafana(t *testing.T) {
 	known := exportedMetrics(t)
 	if known["domicile_raft_fsm_saturation_ratio_bucket"] == nil || known["domicile_storage_stalls_total"] == nil {
-		t.Fatalf("the registry of this test is not the product's: %d names", len(known))
+		t.Fatalf("the test's registry lacks metrics of the real node: only %d names", len(known))
 	}
 	var alerts []string
 	for _, rule := range readRules(t) {
@@ -136,7 +136,7 @@ func TestDeploy_prometheusAndGrafana(t *testing.T) {
 	ids := make(map[int]bool)
 	for _, panel := range readPanels(t) {
 		if ids[panel.ID] || panel.Title == "" || (panel.Type == "row") != (len(panel.Targets) == 0) {
-			t.Errorf("panel %d %q is no panel", panel.ID, panel.Title)
+			t.Errorf("panel %d %q is invalid", panel.ID, panel.Title)
 		}
 		ids[panel.ID] = true
 		for _, target := range panel.Targets {
@@ -193,7 +193,7 @@ func checkAlertsTested(t *testing.T, alerts []string) {
 			for _, c := range test.Cases {
 				fired[c.Alert] += len(c.Firing)
 				if !slices.Contains(alerts, c.Alert) {
-					t.Errorf("%s names %s, which is no alert", name, c.Alert)
+					t.Errorf("%s refers to the unknown alert %s", name, c.Alert)
 				}
 			}
 		}

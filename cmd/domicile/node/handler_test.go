@@ -12,6 +12,6 @@ import (
 func TestApplicationEgressConfig_usesLogoutTimeout(t *testing.T) {
 	cfg := applicationEgressConfig(config.Config{}, "")
 	if cfg.HeaderTimeout < jobs.LogoutTimeout || cfg.TotalTimeout < jobs.LogoutTimeout {
-		t.Errorf("an application has %s to begin its answer and %s in all, the job gives it %s", cfg.HeaderTimeout, cfg.TotalTimeout, jobs.LogoutTimeout)
+		t.Errorf("header timeout = %s, total timeout = %s, want at least %s", cfg.HeaderTimeout, cfg.TotalTimeout, jobs.LogoutTimeout)
 	}
 }

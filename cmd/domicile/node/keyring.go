@@ -33,7 +33,7 @@ func loadKeyring(ctx context.Context, cfg config.Config) (*seal.Keyring, error) 
 }
 
 func runKeyringCommand(ctx context.Context, command []string) ([]byte, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, keyringCommandTimeout, fmt.Errorf("no answer within %s", keyringCommandTimeout))
+	ctx, cancel := context.WithTimeoutCause(ctx, keyringCommandTimeout, fmt.Errorf("timed out after %s", keyringCommandTimeout))
 	defer cancel()
 	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
 	cmd.Stderr = os.Stderr // the command's own error message is the most useful one

@@ -87,7 +87,7 @@ func (n *node) reportKeyring(err error, loaded, requested bool) {
 	if err != nil {
 		reloads.lastErr.Store(err.Error())
 		if requested || err.Error() != previous {
-			n.logger.Error("refused the key ring; the previous one stays in use", "error", err)
+			n.logger.Error("rejected the new key ring; the previous one remains in use", "error", err)
 		}
 		return
 	}
@@ -122,7 +122,7 @@ func (n *node) replaceKeyring(ctx context.Context, next *seal.Keyring) error {
 	// Re-encrypt the file of call counts now. It is otherwise written only every few minutes, and its key might be
 	// dropped before then.
 	if err := n.saveCalls(); err != nil {
-		n.logger.Warn("save the count of destinations", "error", err)
+		n.logger.Warn("failed to save outbound call counts", "error", err)
 	}
 	return nil
 }
@@ -146,7 +146,7 @@ func checkDropped(usage api.Keyring, dropped []string) error {
 		if len(usage.Unknown) > 0 {
 			reasons = append(reasons, "may be needed by "+strings.Join(usage.Unknown, ", "))
 		}
-		return fmt.Errorf("it lacks key %s, which is still in use (%s): put the key back, and see domicile pki rotate-keyring --status",
+		return fmt.Errorf("the new key ring lacks key %s, which is still in use (%s); add the key back, and see domicile pki rotate-keyring --status",
 			key.ID, strings.Join(reasons, "; "))
 	}
 	return nil
@@ -169,11 +169,11 @@ func checkActivation(nodes []api.NodeReport, self, key string) error {
 		}
 	}
 	if len(lacking) > 0 {
-		return fmt.Errorf("its active key %s is not yet on %s: first give every node a key ring that has this key, with the old one still active",
+		return fmt.Errorf("the new active key %s is not yet on %s; first give every node a key ring that contains this key, with the old key still active",
 			key, strings.Join(lacking, ", "))
 	}
 	if len(unreachable) > 0 {
-		return fmt.Errorf("it is unknown whether its active key %s is on %s: start or upgrade each node that does not respond, or remove it from the region",
+		return fmt.Errorf("cannot determine whether the new active key %s is on %s; start or upgrade each node that does not respond, or remove it from the region",
 			key, strings.Join(unreachable, ", "))
 	}
 	return nil

@@ -59,10 +59,10 @@ func TestKeyringReload_rejectsKeyringThatWouldLockNodeOut(t *testing.T) {
 	writeFile(t, p.path("keyring.json"), rotated.Encode())
 	waitForLog(t, log, `"active":"`+rotated.ActiveID())
 	if got := lastReloadLogEntry(t, log); len(got.Restart) > 0 || n.keys.reloads.lastError() != "" {
-		t.Errorf("reported %+v and the refusal %q", got, n.keys.reloads.lastError())
+		t.Errorf("reported %+v and the error %q", got, n.keys.reloads.lastError())
 	}
 	if key := seal.Sealed(readFile(t, p.path("data/destinations"))).KeyID(); key != rotated.ActiveID() {
-		t.Errorf("the count of destinations is sealed with %s, want %s", key, rotated.ActiveID())
+		t.Errorf("the call counts are encrypted with %s, want %s", key, rotated.ActiveID())
 	}
 }
 

@@ -20,7 +20,7 @@ import (
 // not need a running node, and reads only the peer credentials, the key ring and the bucket's secret key.
 func OpenBackups(ctx context.Context, cfg config.Config) (*backup.Store, *seal.Keyring, error) {
 	if cfg.Backup.To == "" {
-		return nil, nil, errors.New("the configuration names no backup location in backup.to")
+		return nil, nil, errors.New("no backup location is configured; set backup.to")
 	}
 	credentials, err := seal.PeerTLS(cfg.Peer.CertificateFile, cfg.Peer.KeyFile, cfg.Peer.CAFile)
 	if err != nil {

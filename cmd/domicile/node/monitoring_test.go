@@ -82,7 +82,7 @@ func TestMetrics_includeClusterIDInOneSeriesOnly(t *testing.T) {
 	id := n.keys.credentials.Identity().Cluster
 	status, metrics := p.probe("/metrics")
 	if status != http.StatusOK || !strings.Contains(metrics, `domicile_cluster_info{cluster_id="`+id+`"} 1`) || strings.Count(metrics, id) != 1 {
-		t.Errorf("status %d, and the cluster id occurs %d times", status, strings.Count(metrics, id))
+		t.Errorf("status %d, and the cluster ID occurs %d times", status, strings.Count(metrics, id))
 	}
 }
 

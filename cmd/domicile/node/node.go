@@ -283,7 +283,7 @@ func (n *node) run(ctx context.Context) error {
 		n.flush(stopCtx)
 		<-drained
 		if err := n.cluster.TransferLeadership(stopCtx); err != nil {
-			n.logger.Warn("stopping", "step", "leadership not handed over", "error", err)
+			n.logger.Warn("stopping", "step", "leadership transfer failed", "error", err)
 		}
 		err := server.Shutdown(stopCtx)
 		n.services.Local.Wait(stopCtx)

@@ -86,7 +86,7 @@ func (p *testNode) replaceInFile(name, old, new string) {
 	p.t.Helper()
 	text := readFile(p.t, p.path(name))
 	if !bytes.Contains(text, []byte(old)) {
-		p.t.Fatalf("there is no %q in %s", old, name)
+		p.t.Fatalf("%q not found in %s", old, name)
 	}
 	writeFile(p.t, p.path(name), bytes.Replace(text, []byte(old), []byte(new), 1))
 }
@@ -201,36 +201,36 @@ func (p *testNode) probe(path string) (int, string) {
 // Check must accept a valid configuration, and reject the same invalid ones as Serve.
 func TestCheck_rejectsSameConfigurationsAsServe(t *testing.T) {
 	for name, corrupt := range map[string]func(*testNode){
-		"log level of another":   func(p *testNode) { p.replaceInFile("domicile.yaml", "level: error", "level: warning") },
+		"unknown log level":      func(p *testNode) { p.replaceInFile("domicile.yaml", "level: error", "level: warning") },
 		"seed without port":      func(p *testNode) { p.replaceInFile("domicile.yaml", "seeds: [", "seeds: [us-2, ") },
 		"advertise without port": func(p *testNode) { p.replaceInFile("domicile.yaml", "advertise: "+p.peer, "advertise: us-1") },
-		"token of three letters": func(p *testNode) { writeFile(p.t, p.path("operator-token"), []byte("abc\n")) },
+		"token too short":        func(p *testNode) { writeFile(p.t, p.path("operator-token"), []byte("abc\n")) },
 		"second document":        func(p *testNode) { p.replaceInFile("domicile.yaml", "drain_delay", "---\ndrain_delay") },
-		"sign-in page nowhere": func(p *testNode) {
+		"region URL without host": func(p *testNode) {
 			p.replaceInFile("domicile.yaml", `url: "https://127.0.0.1"`, `url: "https://:8443"`)
 		},
 		"key of another pair": func(p *testNode) {
 			p.writeCertificate("other", time.Now().Add(time.Hour))
 			p.replaceInFile("domicile.yaml", "public.key", "other.key")
 		},
-		"no certificate": func(p *testNode) { writeFile(p.t, p.path("public.pem"), nil) },
-		"keyring of all": func(p *testNode) { _ = os.Chmod(p.path("keyring.json"), 0o644) },
-		"no keyring":     func(p *testNode) { _ = os.Remove(p.path("keyring.json")) },
+		"no certificate":         func(p *testNode) { writeFile(p.t, p.path("public.pem"), nil) },
+		"world-readable keyring": func(p *testNode) { _ = os.Chmod(p.path("keyring.json"), 0o644) },
+		"no keyring":             func(p *testNode) { _ = os.Remove(p.path("keyring.json")) },
 		"another region": func(p *testNode) {
 			p.replaceInFile("domicile.yaml", "region: us\nregions: [{id: us", "region: eu\nregions: [{id: eu")
 		},
-		"mail from nowhere": func(p *testNode) {
+		"invalid sender address": func(p *testNode) {
 			p.replaceInFile("domicile.yaml", "log:", "mail: {smtp: \"m:25\", from: Zoë@ä.example}\nlog:")
 		},
-		"address of another host": func(p *testNode) { p.replaceInFile("domicile.yaml", "ops_listen: 127.0.0.1", "ops_listen: 192.0.2.1") },
-		"data directory a file":   func(p *testNode) { writeFile(p.t, p.path("data"), []byte("x")) },
-		"data directory nowhere":  func(p *testNode) { p.replaceInFile("domicile.yaml", "data_dir: ", "data_dir: /proc/domicile #") },
-		"data on an absent disk":  func(p *testNode) { _ = os.Symlink(p.path("unmounted"), p.path("data")) },
-		"traces into no directory": func(p *testNode) {
+		"address of another host":     func(p *testNode) { p.replaceInFile("domicile.yaml", "ops_listen: 127.0.0.1", "ops_listen: 192.0.2.1") },
+		"data directory is a file":    func(p *testNode) { writeFile(p.t, p.path("data"), []byte("x")) },
+		"data directory not writable": func(p *testNode) { p.replaceInFile("domicile.yaml", "data_dir: ", "data_dir: /proc/domicile #") },
+		"data on an unmounted disk":   func(p *testNode) { _ = os.Symlink(p.path("unmounted"), p.path("data")) },
+		"trace file in missing directory": func(p *testNode) {
 			p.replaceInFile("domicile.yaml", "log:", "traces: {file: "+p.path("none/spans")+"}\nlog:")
 		},
-		"one of two founders": func(p *testNode) { p.replaceInFile("domicile.yaml", "bootstrap_expect: 1", "bootstrap_expect: 2") },
-		"nobody to join":      func(p *testNode) { p.replaceInFile("domicile.yaml", "bootstrap_expect: 1", "bootstrap_expect: 0") },
+		"too few seeds to bootstrap": func(p *testNode) { p.replaceInFile("domicile.yaml", "bootstrap_expect: 1", "bootstrap_expect: 2") },
+		"no seeds to join":           func(p *testNode) { p.replaceInFile("domicile.yaml", "bootstrap_expect: 1", "bootstrap_expect: 0") },
 		"data of another node": func(p *testNode) {
 			_ = os.Mkdir(p.path("data"), 0o700)
 			writeFile(p.t, p.path("data/node.json"), []byte(`{"format":1,"region":"us","cluster":"x","node":"us-2","incarnation":"a"}`))
@@ -248,10 +248,10 @@ func TestCheck_rejectsSameConfigurationsAsServe(t *testing.T) {
 			defer stop()
 			serveErr := Serve(ctx, p.configPath())
 			if checkErr == nil || serveErr == nil || ctx.Err() != nil {
-				t.Fatalf("check says %v, serve says %v", checkErr, serveErr)
+				t.Fatalf("Check returned %v, Serve returned %v", checkErr, serveErr)
 			}
 			if strings.Contains(checkErr.Error(), "udp") {
-				t.Errorf("nobody has configured UDP: %v", checkErr)
+				t.Errorf("the error mentions UDP: %v", checkErr)
 			}
 		})
 	}
@@ -263,7 +263,7 @@ func TestCheck_warnsIfFewerSeedsThanBootstrapExpect(t *testing.T) {
 	p.replaceInFile("domicile.yaml", "seeds: ["+p.peer+"], bootstrap_expect: 1", `seeds: ["us-1:1", "us-2:1"], bootstrap_expect: 4`)
 	result, err := Check(t.Context(), p.configPath())
 	if err != nil || len(result.Warnings) != 1 || !strings.Contains(result.Warnings[0], "bootstrap_expect is 4, but peer.seeds and peer.advertise name 3 nodes") {
-		t.Errorf("the check says %+v, %v", result, err)
+		t.Errorf("Check() = %+v, %v", result, err)
 	}
 }
 
@@ -275,7 +275,7 @@ func TestCheck_leavesNothingBehind(t *testing.T) {
 		t.Fatal(err)
 	}
 	if after, _ := filepath.Glob(p.path("*")); len(before) == 0 || !slices.Equal(before, after) {
-		t.Errorf("there were %v, and are %v", before, after)
+		t.Errorf("files before: %v, after: %v", before, after)
 	}
 }
 
@@ -284,7 +284,7 @@ func TestCheck_succeedsWhileNodeIsRunning(t *testing.T) {
 	p.serve()
 	result, err := Check(t.Context(), p.configPath())
 	if err != nil || result.Identity.Node != "us-1" || len(result.Warnings) > 0 {
-		t.Errorf("the check says %+v, %v", result, err)
+		t.Errorf("Check() = %+v, %v", result, err)
 	}
 }
 
@@ -387,7 +387,7 @@ func lastReloadLogEntry(t *testing.T, log *logBuffer) reloadLogEntry {
 	t.Helper()
 	var r reloadLogEntry
 	for line := range strings.Lines(log.String()) {
-		if strings.Contains(line, "read the configuration again") {
+		if strings.Contains(line, "reloaded the configuration") {
 			r = reloadLogEntry{}
 			if err := json.Unmarshal([]byte(line), &r); err != nil {
 				t.Fatal(err)
@@ -464,7 +464,7 @@ func TestCertificate_expiryIsReportedButNodeStaysReady(t *testing.T) {
 	p.writeCertificate("public", time.Now().Add(-time.Hour))
 	result, err := Check(t.Context(), p.configPath())
 	if err != nil || len(result.Warnings) != 1 || !strings.Contains(result.Warnings[0], "expired") {
-		t.Errorf("the check says %+v, %v", result, err)
+		t.Errorf("Check() = %+v, %v", result, err)
 	}
 	n, log := p.serve()
 	deadline := time.Now().Add(10 * time.Second)
@@ -473,21 +473,21 @@ func TestCertificate_expiryIsReportedButNodeStaysReady(t *testing.T) {
 		time.Sleep(10 * time.Millisecond)
 	}
 	if status != http.StatusOK || !strings.Contains(text, "[!]certificate the public certificate expired") {
-		t.Errorf("/readyz says %d %s", status, text)
+		t.Errorf("/readyz returned %d %s", status, text)
 	}
 	if _, text := p.probe("/metrics"); !strings.Contains(text, "domicile_public_certificate_expiry_timestamp_seconds") {
-		t.Error("there is no metric")
+		t.Error("the expiry metric is missing")
 	}
 	for !strings.Contains(log.String(), "the public certificate expired") {
 		if time.Now().After(deadline) {
-			t.Fatalf("the log is silent:\n%s", log)
+			t.Fatalf("no warning in the log:\n%s", log)
 		}
 		time.Sleep(10 * time.Millisecond)
 	}
 	expiry := n.keys.live.certificate.Load().Leaf.NotAfter
 	for left, want := range map[time.Duration]string{15 * 24 * time.Hour: "", 13*24*time.Hour + time.Minute: "in 13 days", -49 * time.Hour: "2 days ago"} {
 		if got := n.keys.live.certificateProblem(expiry.Add(-left)); want == "" && got != "" || !strings.Contains(got, want) {
-			t.Errorf("%s before its end: %q", left, got)
+			t.Errorf("%s before expiry: %q", left, got)
 		}
 	}
 }
@@ -542,7 +542,7 @@ func TestVersion_isShown(t *testing.T) {
 		"/status": fmt.Sprintf(`"version": %q`, release.Version()), "/metrics": fmt.Sprintf(`version=%q`, release.Version()),
 	} {
 		if _, text := p.probe(path); !strings.Contains(text, want) {
-			t.Errorf("%s does not say %s:\n%s", path, want, text)
+			t.Errorf("%s does not contain %s:\n%s", path, want, text)
 		}
 	}
 }

@@ -99,7 +99,7 @@ func TestOTelVariables_supplyDefaultsAndAreReported(t *testing.T) {
 		}
 	}
 	if fromVariable.bodies["/v1/metrics"] != "" {
-		t.Error("the variable won over the file")
+		t.Error("the variable overrode the file")
 	}
 }
 

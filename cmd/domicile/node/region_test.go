@@ -40,14 +40,14 @@ func TestCertificate_renewalNeedsNoReload(t *testing.T) {
 	end := time.Now().Add(40 * 24 * time.Hour)
 	p.writeCertificate("public", end)
 	if got := gaugeValue(t, n, "domicile_public_certificate_expiry_timestamp_seconds"); got != float64(end.Unix()) {
-		t.Errorf("the metric says %s, want %s", time.Unix(int64(got), 0), end)
+		t.Errorf("the metric is %s, want %s", time.Unix(int64(got), 0), end)
 	}
 	if served := n.keys.live.certificate.Load().Leaf.NotAfter; served.Unix() != end.Unix() {
-		t.Errorf("browsers get one until %s, want %s", served, end)
+		t.Errorf("the served certificate expires at %s, want %s", served, end)
 	}
 	writeFile(t, p.path("public.key"), []byte("half of it"))
 	if got := gaugeValue(t, n, "domicile_public_certificate_expiry_timestamp_seconds"); got != float64(end.Unix()) {
-		t.Error("a broken file took the certificate away")
+		t.Error("an invalid key file replaced the current certificate")
 	}
 }
 
@@ -63,7 +63,7 @@ func gaugeValue(t *testing.T, n *node, name string) float64 {
 			return family.GetMetric()[0].GetGauge().GetValue()
 		}
 	}
-	t.Fatalf("there is no metric %s", name)
+	t.Fatalf("metric %s not found", name)
 	return 0
 }
 
@@ -72,7 +72,7 @@ func TestDocs_explainCreatingFirstOrganization(t *testing.T) {
 	_, section, _ := strings.Cut(string(readFile(t, "../../../docs/operations.md")), "## Create a region")
 	section, _, _ = strings.Cut(section, "\n## ")
 	if !strings.Contains(section, "domicile org create ") || !strings.Contains(section, "domicile console") {
-		t.Error("who has founded a region is not told how to make its first organization")
+		t.Error("operations.md does not explain how to create the first organization")
 	}
 }
 
@@ -86,7 +86,7 @@ func TestMemoryLimit(t *testing.T) {
 			if text, ok := files[name]; ok {
 				return []byte(text), nil
 			}
-			return nil, errors.New("there is none")
+			return nil, errors.New("file not found")
 		})
 	}
 	for _, want := range []float64{2048, 4096, 0} {

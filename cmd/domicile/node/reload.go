@@ -18,7 +18,7 @@ import (
 )
 
 // errRestartRequired means that a changed setting takes effect only after a restart.
-var errRestartRequired = errors.New("it needs a restart")
+var errRestartRequired = errors.New("restart required")
 
 // settings maps each configuration key to its value. For keys that refer to a file, the value includes a digest of the
 // file's contents.
@@ -134,9 +134,9 @@ func (n *node) reload(file string) {
 		}
 	}
 	needsRestart = append(needsRestart, remaining...)
-	level, message := slog.LevelInfo, "read the configuration again"
+	level, message := slog.LevelInfo, "reloaded the configuration"
 	if len(errs) > 0 {
-		level, message = slog.LevelError, "read the configuration again; what is broken stays as it was"
+		level, message = slog.LevelError, "reloaded the configuration with errors; invalid settings keep their previous values"
 	}
 	attributes := []slog.Attr{slog.Any("changed", nonNil(changed)), slog.Any("needs_restart", nonNil(needsRestart))}
 	if err := errors.Join(errs...); err != nil {

@@ -120,7 +120,7 @@ func (n *node) loadCalls() {
 		err = json.Unmarshal(text, &saved)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		n.logger.Warn("destinations are counted anew", "error", err)
+		n.logger.Warn("failed to load outbound call counts; counting from zero", "error", err)
 	}
 	n.countsSince = saved.Since
 	for _, row := range saved.Called {
@@ -142,7 +142,7 @@ func (n *node) saveCallsPeriodically(ctx context.Context) {
 		case <-time.After(time.Second):
 		}
 		if err := n.saveCalls(); err != nil {
-			n.logger.Warn("save the count of destinations", "error", err)
+			n.logger.Warn("failed to save outbound call counts", "error", err)
 		}
 	}
 }

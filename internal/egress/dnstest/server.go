@@ -194,7 +194,7 @@ func (s *Server) serveTCPConn(conn net.Conn) error {
 		}
 		reply := s.handleQuery(question, "tcp")
 		if reply == nil {
-			return errors.New("in no mood to answer")
+			return errors.New("no response to send")
 		}
 		framed := binary.BigEndian.AppendUint16(nil, uint16(len(reply))) // a DNS message is at most 65,535 bytes long
 		if _, err := conn.Write(append(framed, reply...)); err != nil {

@@ -32,7 +32,7 @@ func CheckTranslated(t *testing.T, pattern string) {
 		return false
 	}, pattern)
 	if found == 0 {
-		t.Error("no text is found")
+		t.Error("no user-facing strings found")
 	}
 }
 

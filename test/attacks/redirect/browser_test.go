@@ -67,7 +67,7 @@ func TestOrigin_matchesChromium(t *testing.T) {
 	script := fmt.Sprintf(`%s.map(x => { try { return new URL(x, %q).origin } catch { return "" } })`, list, base)
 	origins, err := chromedp.Run(ctx, chromedp.Evaluate[[]string](script))
 	if err != nil || len(origins) != len(targets) {
-		t.Fatalf("%d answers for %d addresses, %v", len(origins), len(targets), err)
+		t.Fatalf("got %d results for %d URLs, %v", len(origins), len(targets), err)
 	}
 	isForeign := func(origin string) bool { return origin != ownOrigin && origin != "" }
 	foreign := 0
@@ -76,11 +76,11 @@ func TestOrigin_matchesChromium(t *testing.T) {
 			foreign++
 		}
 		if got := Origin(base, targets[i]); isForeign(got) != isForeign(want) && (want != "" || !isForeign(got)) {
-			t.Errorf("%.200q leads to %q; Chromium says %q", targets[i], got, want)
+			t.Errorf("%.200q leads to %q; Chromium returns %q", targets[i], got, want)
 		}
 	}
-	t.Logf("%d addresses, of which %d lead away", len(targets), foreign)
+	t.Logf("%d URLs, of which %d lead to another origin", len(targets), foreign)
 	if len(targets) < 1000 || foreign < len(targets)/3 {
-		t.Error("the corpus is harmless")
+		t.Error("the corpus is too small, or too few of its URLs lead to another origin")
 	}
 }

@@ -77,7 +77,7 @@ func (b *Backup) validate(dev bool, errorf func(format string, args ...any)) {
 	name, _, ok := b.Bucket()
 	switch {
 	case !ok && !filepath.IsAbs(b.To):
-		errorf("backup.to %q must be the path of a directory from /, or s3://bucket/prefix", b.To)
+		errorf("backup.to %q must be an absolute directory path or s3://bucket/prefix", b.To)
 		return
 	case !ok:
 		if !reflect.DeepEqual(b.S3, S3{}) {
@@ -96,7 +96,7 @@ func (b *Backup) validate(dev bool, errorf func(format string, args ...any)) {
 func (s *S3) validateCredentials(dev bool, errorf func(format string, args ...any)) {
 	if s.Role == "" {
 		if s.AccessKey == "" || s.SecretKeyFile == "" {
-			errorf("backup.s3.access_key and backup.s3.secret_key_file are required for a bucket, or backup.s3.role in their place")
+			errorf("backup.s3.access_key and backup.s3.secret_key_file are required for a bucket unless backup.s3.role is set")
 		}
 		if s.RoleEndpoint != "" {
 			errorf("backup.s3.role_endpoint has no effect without backup.s3.role")
@@ -107,13 +107,13 @@ func (s *S3) validateCredentials(dev bool, errorf func(format string, args ...an
 		errorf("backup.s3.role %q must be web_identity, container or instance", s.Role)
 	}
 	if s.AccessKey != "" || s.SecretKeyFile != "" {
-		errorf("backup.s3.role excludes backup.s3.access_key and backup.s3.secret_key_file")
+		errorf("backup.s3.role cannot be combined with backup.s3.access_key or backup.s3.secret_key_file")
 	}
 	switch {
 	case s.RoleEndpoint == "":
 	case !isOrigin(strings.TrimSuffix(s.RoleEndpoint, "/")):
 		errorf("backup.s3.role_endpoint must be http(s)://host with no path")
 	case s.Role == "web_identity" && !dev && !strings.HasPrefix(s.RoleEndpoint, "https://"):
-		errorf("backup.s3.role_endpoint must be an https URL, because it gets the identity token")
+		errorf("backup.s3.role_endpoint must be an https URL, because it receives the identity token")
 	}
 }

@@ -206,7 +206,7 @@ func (p *Phone) validate(dev bool, errorf func(format string, args ...any)) {
 		return
 	}
 	if u, err := url.Parse(p.Webhook); err != nil || u.Host == "" || u.User != nil || u.Scheme != "https" && (u.Scheme != "http" || !dev) {
-		errorf("phone.webhook must be an https URL without user name and password")
+		errorf("phone.webhook must be an https URL without a user name or password")
 	}
 	if p.SecretFile == "" {
 		errorf("phone.secret_file is required with phone.webhook")
@@ -268,7 +268,7 @@ func decode(raw []byte) (Config, error) {
 		return c, err
 	}
 	if more != nil {
-		return c, errors.New("a second document follows (---), which nobody would read: a configuration is one document")
+		return c, errors.New("the file contains a second document after \"---\"; the configuration must be a single YAML document")
 	}
 	return c, nil
 }
@@ -314,7 +314,7 @@ func (c *Config) validate() error {
 		}
 	}
 	if (c.KeyringFile == "") == (len(c.KeyringCommand) == 0) {
-		errorf("keyring_file is required, or keyring_command in its place")
+		errorf("exactly one of keyring_file and keyring_command is required")
 	}
 	if !slices.ContainsFunc(c.Regions, func(r Region) bool { return r.ID == c.Region }) {
 		errorf("regions must list region %q", c.Region)
@@ -324,7 +324,7 @@ func (c *Config) validate() error {
 			errorf("regions[%d].id %q must be a lower-case label", i, region.ID)
 		}
 		if slices.ContainsFunc(c.Regions[:i], func(r Region) bool { return r.ID == region.ID }) {
-			errorf("regions[%d].id %q is that of another region, too", i, region.ID)
+			errorf("regions[%d].id %q is already used by another region", i, region.ID)
 		}
 		if !isOrigin(region.URL) {
 			errorf("regions[%d].url %q must be http(s)://host with no path", i, region.URL)
@@ -334,7 +334,7 @@ func (c *Config) validate() error {
 		}
 	}
 	if (c.TLSCertificateFile == "") != (c.TLSKeyFile == "") {
-		errorf("tls_certificate_file and tls_key_file go together")
+		errorf("tls_certificate_file and tls_key_file must be set together")
 	}
 	c.DNS.validate(errorf)
 	c.Mail.validate(c.Dev, errorf)
@@ -366,7 +366,7 @@ func (c *Config) validate() error {
 		errorf("traces.trust_forwarded has no effect without trusted_proxies")
 	}
 	if strings.Trim(c.ClientHeader, headerCharacters) != "" {
-		errorf("client_header %q must be the name of a header", c.ClientHeader)
+		errorf("client_header %q must be a valid HTTP header name", c.ClientHeader)
 	}
 	if c.Peer.BootstrapExpect < 0 || c.Peer.BootstrapExpect > 9 {
 		errorf("peer.bootstrap_expect must be between 0 and 9")
@@ -387,7 +387,7 @@ func (c *Config) validateAddresses(errorf func(format string, args ...any)) {
 		if err != nil {
 			errorf("%s %q must be an IP address and a port", listen.key, listen.address)
 		} else if c.Dev && !address.Addr().IsLoopback() {
-			errorf("%s %q is not loopback: a node in dev mode listens on loopback only", listen.key, listen.address)
+			errorf("%s %q is not a loopback address; in dev mode, a node listens on loopback only", listen.key, listen.address)
 		}
 	}
 	if _, port, err := net.SplitHostPort(c.Peer.Listen); err != nil || !isPort(port) {
@@ -408,7 +408,7 @@ func (c *Config) validateAddresses(errorf func(format string, args ...any)) {
 	for i, one := range listeners {
 		for _, other := range listeners[i+1:] {
 			if addressesConflict(one.address, other.address) {
-				errorf("%s and %s are the same address, %s", one.key, other.key, one.address)
+				errorf("%s and %s are the same address (%s)", one.key, other.key, one.address)
 			}
 		}
 	}
@@ -452,24 +452,24 @@ func (m *Mail) validate(dev bool, errorf func(format string, args ...any)) {
 		errorf("mail.tls must be starttls, implicit or none")
 	}
 	if _, err := netmail.ParseAddress(m.From); err != nil {
-		errorf("mail.from %q must be an address, like: Domicile <no-reply@example.com>", m.From)
+		errorf("mail.from %q must be an email address, such as Domicile <no-reply@example.com>", m.From)
 	}
 	if m.Language != "" && ui.New().LanguageFor(m.Language, "").Code != m.Language {
-		errorf("mail.language %q is none that there is", m.Language)
+		errorf("mail.language %q is not a supported language", m.Language)
 	}
 	m.OAuth.validate(m, dev, errorf)
 	if (m.Username == "") != (m.PasswordFile == "" && m.OAuth.TokenURL == "") {
-		errorf("mail.username and mail.password_file go together, or mail.username and mail.oauth")
+		errorf("mail.username must be set together with mail.password_file or mail.oauth")
 	}
 	if m.Username != "" && m.TLS == "none" {
-		errorf("mail.tls none would send the password in clear")
+		errorf("mail.tls must not be none when mail.username is set, because credentials would be sent in cleartext")
 	}
 	if len(m.Operators) > maxOperators {
 		errorf("mail.operators has more than %d addresses", maxOperators)
 	}
 	for i, operator := range m.Operators {
 		if _, err := mail.ParseAddress(operator); err != nil {
-			errorf("mail.operators[%d] %q must be an address alone, like: review@example.com", i, operator)
+			errorf("mail.operators[%d] %q must be an email address without a display name, such as review@example.com", i, operator)
 		}
 	}
 }
@@ -482,13 +482,13 @@ func (o *MailOAuth) validate(m *Mail, dev bool, errorf func(format string, args 
 		return
 	}
 	if u, err := url.Parse(o.TokenURL); err != nil || u.Host == "" || u.User != nil || u.Scheme != "https" && (u.Scheme != "http" || !dev) {
-		errorf("mail.oauth.token_url must be an https URL without user name and password")
+		errorf("mail.oauth.token_url must be an https URL without a user name or password")
 	}
 	if o.ClientID == "" || o.ClientSecretFile == "" {
 		errorf("mail.oauth.client_id and mail.oauth.client_secret_file are required with mail.oauth.token_url")
 	}
 	if m.PasswordFile != "" {
-		errorf("mail.password_file and mail.oauth are two ways: one of them is enough")
+		errorf("mail.password_file and mail.oauth cannot both be set")
 	}
 }
 

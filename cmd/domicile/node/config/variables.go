@@ -22,7 +22,7 @@ func (c *Config) expand() error {
 		if !variableName.MatchString(name) {
 			errs = append(errs, fmt.Errorf("variables[%d] %q must be the name of an environment variable, like NODE", i, name))
 		} else if value == "" {
-			errs = append(errs, fmt.Errorf("variables lists %s, which has no value in the environment", name))
+			errs = append(errs, fmt.Errorf("variables lists %s, which is unset or empty in the environment", name))
 		}
 		pairs = append(pairs, "${"+name+"}", value)
 	}

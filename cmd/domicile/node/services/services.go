@@ -99,7 +99,7 @@ func New(p Parts) (*Services, error) {
 		Mail: p.Mail, Language: p.Language, Now: p.Now, Logger: p.Logger, Metrics: local.NewMetrics(p.Registry), Dev: p.Dev, Record: s.SignIn.Record,
 	})
 	if err != nil {
-		return nil, fmt.Errorf("start the sign-in of people without an identity provider: %w", err)
+		return nil, fmt.Errorf("start the local sign-in service: %w", err)
 	}
 	engine := scim.New(scim.Deps{
 		Proposer: p.Ledger, Viewer: p.Ledger, Recorder: s.Recorder, Try: fsm.DryRun, Region: p.Region, Regions: p.Regions,
@@ -119,7 +119,7 @@ func New(p Parts) (*Services, error) {
 		Logger: p.Logger,
 	})
 	if err != nil {
-		return nil, fmt.Errorf("start the operator's API: %w", err)
+		return nil, fmt.Errorf("start the administration API: %w", err)
 	}
 	s.Apps = apps.New(apps.Deps{
 		Proposer: p.Ledger, Viewer: p.Ledger, Keyring: p.Keyring, Identity: identity, Region: p.Region, HTTP: p.Applications,
