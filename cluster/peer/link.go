@@ -28,7 +28,7 @@ import (
 const (
 	ProtocolRaft  = "domicile-raft/1"  // raft RPCs
 	ProtocolCall  = "domicile-call/1"  // calls between nodes; see frame.go
-	ProtocolWatch = "domicile-watch/1" // idle connection for crash detection; see cluster/watch.go
+	ProtocolWatch = "domicile-watch/1" // idle connection for crash detection; see cluster/crashwatch.go
 )
 
 const (
